@@ -23,6 +23,7 @@ import (
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/internal/approval"
 	"github.com/countersign/countersign/internal/revision"
+	"github.com/countersign/countersign/internal/revision/resolved"
 	"github.com/countersign/countersign/internal/rollout"
 	"github.com/countersign/countersign/internal/rollout/effect"
 	"github.com/countersign/countersign/internal/rollout/world"
@@ -51,11 +52,12 @@ func approvedByRBAC(t *testing.T, user string, changes ...func(*world.World)) *w
 			Authors:  world.Authors{Names: []string{"dev"}, Known: true},
 		},
 		Workloads: world.Workloads{
-			Blue: world.Deployment{
+			Instances: []world.Instance{{
+				Slot:   v1alpha1.Slot{Kind: v1alpha1.Deployment, Workload: "shop", Color: v1alpha1.Blue},
 				Exists: true, Name: "shop-blue", ResourceVersion: "1", RevisionHash: "r1", Template: template, TemplateHash: "h1",
 				Replicas: 1, StatusIsCurrent: true, Total: 1, Updated: 1, Ready: 1, Available: 1,
 				Pods: []world.Pod{{Name: "shop-blue-0", RevisionHash: "r1", Ready: true, Images: map[string]string{"app": "v1"}}},
-			},
+			}},
 		},
 		Routing: world.Routing{
 			Services: []world.Service{{
@@ -71,6 +73,7 @@ func approvedByRBAC(t *testing.T, user string, changes ...func(*world.World)) *w
 	for _, change := range changes {
 		change(s)
 	}
+	s.Spec = resolved.From(&s.Release, resolved.Objects{})
 	for range 2 { // the first decision picks the candidate, and the second computes its digest
 		d := rollout.Decide(*s)
 		s.Release.Status = d.Status

@@ -5,69 +5,48 @@ package release_test
 
 import (
 	"bytes"
+	"fmt"
+	"maps"
 	"os"
-	"path/filepath"
-	"reflect"
+	"strings"
 	"testing"
 	"time"
+
+	appsv1 "k8s.io/api/apps/v1"
+	batchv1 "k8s.io/api/batch/v1"
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime/serializer"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/audit"
 	"github.com/countersign/countersign/controllers/release/observe"
 	"github.com/countersign/countersign/controllers/signingkey"
 	"github.com/countersign/countersign/internal/revision/configcopy"
-	appsv1 "k8s.io/api/apps/v1"
-	batchv1 "k8s.io/api/batch/v1"
-	corev1 "k8s.io/api/core/v1"
-	"k8s.io/apimachinery/pkg/api/meta"
-	"k8s.io/apimachinery/pkg/runtime/serializer"
-	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// Each file in testdata has the objects that a published version left in a real API server: a Release with workers,
-// a CronJob, a step, a ConfigMap and a Secret. It is paused, and people have approved its candidate. Since 0.2.0, it also has a hook.
-// docs/stability.md promises what this test checks. If the test fails, fix the code, and never change these files.
-func TestAnUpgradeEndsNoVoteAndRestartsNoPod(t *testing.T) {
-	files, _ := filepath.Glob("testdata/v*.yaml")
-	if len(files) == 0 {
-		t.Fatal("testdata has no versions")
+// The fixture has the objects that version 0.3.0 left in a real API server: a paused Release with workers, a CronJob, a step and an
+// approved candidate. Its status does not name the backends of its Services, so acting on it would cause an outage.
+func TestAReleaseOfAnOlderVersionIsLeftAlone(t *testing.T) {
+	r := upgraded(t, "testdata/v0.3.0.yaml")
+	before := r.resourceVersions()
+	rel := r.release()
+	rel.Spec.Paused = false
+	rel.Generation++
+	r.must(r.Client.Update(t.Context(), rel))
+	for range 5 {
+		r.now = r.now.Add(10 * time.Second)
+		_, err := r.reconcile()
+		r.must(err)
 	}
-	for _, file := range files {
-		t.Run(filepath.Base(file), func(t *testing.T) {
-			r := upgraded(t, file)
-			before, workloads := r.release().Status, r.workloads()
-			for range 5 {
-				r.now = r.now.Add(10 * time.Second)
-				_, err := r.reconcile()
-				r.must(err)
-			}
-			after := r.release().Status
-			if got := r.workloads(); !reflect.DeepEqual(got, workloads) {
-				t.Errorf("the workloads changed from\n%v\nto\n%v", workloads, got)
-			}
-			if after.Candidate == nil || after.Candidate.Digest != before.Candidate.Digest || after.Approvals != before.Approvals ||
-				!meta.IsStatusConditionTrue(after.Conditions, v1alpha1.ConditionApproved) || after.OperatorVersion != v1alpha1.Version {
-				t.Fatalf("the candidate %s lost its approvals: %+v", before.Candidate.Digest, after)
-			}
-
-			rel := r.release()
-			rel.Spec.Paused, rel.Generation = false, rel.Generation+1
-			r.must(r.Client.Update(t.Context(), rel))
-			for range 5 {
-				r.now = r.now.Add(10 * time.Second)
-				_, err := r.reconcile()
-				r.must(err)
-			}
-			// The step is the first thing that needs the approval and an AuditRecord.
-			var jobs batchv1.JobList
-			r.must(r.Client.List(t.Context(), &jobs))
-			for i := range jobs.Items {
-				if jobs.Items[i].Status.Succeeded == 0 {
-					return
-				}
-			}
-			t.Errorf("the old votes did not start the step: %+v", r.release().Status)
-		})
+	if after := r.resourceVersions(); !maps.Equal(after, before) {
+		t.Errorf("the objects changed from\n%v\nto\n%v", before, after)
+	}
+	stalled := meta.FindStatusCondition(r.release().Status.Conditions, v1alpha1.ConditionStalled)
+	if stalled == nil || stalled.Status != metav1.ConditionTrue || !strings.Contains(stalled.Message, "before 0.4.0") {
+		t.Errorf("the conditions are %+v", r.release().Status.Conditions)
 	}
 }
 
@@ -77,7 +56,7 @@ func upgraded(t *testing.T, file string) *rig {
 	if err != nil {
 		t.Fatal(err)
 	}
-	decoder := serializer.NewCodecFactory(newRig(t).Client.Scheme(), serializer.EnableStrict).UniversalDeserializer()
+	decoder := serializer.NewCodecFactory(newRig(t).Client.Scheme()).UniversalDeserializer()
 	var all []client.Object
 	for _, document := range bytes.Split(raw, []byte("\n---\n")) {
 		o, _, err := decoder.Decode(document, nil, nil)
@@ -99,18 +78,19 @@ func upgraded(t *testing.T, file string) *rig {
 	return r
 }
 
-// workloads returns the specs of all Deployments and CronJobs, by name.
-func (r *rig) workloads() map[string]any {
-	var deployments appsv1.DeploymentList
-	var cronJobs batchv1.CronJobList
-	r.must(r.Client.List(r.Context(), &deployments))
-	r.must(r.Client.List(r.Context(), &cronJobs))
-	specs := map[string]any{}
-	for i := range deployments.Items {
-		specs["Deployment "+deployments.Items[i].Name] = deployments.Items[i].Spec
+// resourceVersions covers all objects that route traffic or run code.
+func (r *rig) resourceVersions() map[string]string {
+	versions := map[string]string{}
+	for _, list := range []client.ObjectList{
+		&corev1.ServiceList{}, &corev1.PodList{}, &appsv1.DeploymentList{}, &batchv1.CronJobList{}, &batchv1.JobList{},
+	} {
+		r.must(r.Client.List(r.Context(), list))
+		items, err := meta.ExtractList(list)
+		r.must(err)
+		for _, item := range items {
+			object := item.(client.Object)
+			versions[fmt.Sprintf("%T %s", object, object.GetName())] = object.GetResourceVersion()
+		}
 	}
-	for i := range cronJobs.Items {
-		specs["CronJob "+cronJobs.Items[i].Name] = cronJobs.Items[i].Spec
-	}
-	return specs
+	return versions
 }

@@ -13,13 +13,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/release/act"
-	"github.com/countersign/countersign/internal/approval"
-	"github.com/countersign/countersign/internal/revision"
-	"github.com/countersign/countersign/internal/rollout/effect"
-	"github.com/countersign/countersign/internal/rollout/world"
-	"github.com/countersign/countersign/internal/workload/servicespec"
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -30,6 +23,14 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/client/fake"
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/release/act"
+	"github.com/countersign/countersign/internal/approval"
+	"github.com/countersign/countersign/internal/revision"
+	"github.com/countersign/countersign/internal/rollout/effect"
+	"github.com/countersign/countersign/internal/rollout/world"
+	"github.com/countersign/countersign/internal/workload/servicespec"
 )
 
 // cluster is a fake API server that records writes and can refuse them. Tests in test/demo cover
@@ -93,7 +94,7 @@ func newCluster(t *testing.T, objects ...client.Object) *cluster {
 				return w.List(ctx, l, opts...)
 			},
 		}).Build()
-	c.actor = act.Actor{Client: c, Live: c, Now: time.Now, Written: map[v1alpha1.Color]world.TemplateWrite{}, PartsWritten: map[world.PartID]string{}}
+	c.actor = act.Actor{Client: c, Live: c, Now: time.Now, Written: map[v1alpha1.Slot]world.TemplateWrite{}}
 	return c
 }
 
@@ -162,6 +163,16 @@ func service(name string) *corev1.Service {
 	}
 }
 
+var (
+	blueSlot  = v1alpha1.Slot{Kind: v1alpha1.Deployment, Workload: "shop", Color: v1alpha1.Blue}
+	greenSlot = v1alpha1.Slot{Kind: v1alpha1.Deployment, Workload: "shop", Color: v1alpha1.Green}
+)
+
+// allTo routes both Services of these tests to one slot.
+func allTo(slot v1alpha1.Slot) map[string]v1alpha1.Slot {
+	return map[string]v1alpha1.Slot{"shop": slot, "admin": slot}
+}
+
 func ours(color string) map[string]string {
 	return map[string]string{v1alpha1.ReleaseLabel: "shop", v1alpha1.ColorLabel: color}
 }
@@ -217,7 +228,7 @@ func TestTakeOwnership(t *testing.T) {
 func TestOverlap(t *testing.T) {
 	from, read := routed("shop")
 	c := newCluster(t, from, service("admin"))
-	c.must(release(), effect.ShiftTraffic{Epoch: 4, To: v1alpha1.Green, Overlap: true, Services: append(writes("admin"), read)})
+	c.must(release(), effect.ShiftTraffic{Epoch: 4, To: v1alpha1.Green, Slots: allTo(greenSlot), Overlap: true, Services: append(writes("admin"), read)})
 	both := map[string]string{v1alpha1.ReleaseLabel: "shop", v1alpha1.RoutableLabel: "true"}
 	if shop, admin := get[corev1.Service](c, "shop"), get[corev1.Service](c, "admin"); !reflect.DeepEqual(shop.Spec.Selector, both) || !reflect.DeepEqual(admin.Spec.Selector, ours("green")) {
 		t.Errorf("I4: they select %v and %v", shop.Spec.Selector, admin.Spec.Selector)
@@ -226,7 +237,7 @@ func TestOverlap(t *testing.T) {
 
 func TestShiftTraffic(t *testing.T) {
 	c := newCluster(t, service("shop"), service("admin"))
-	c.must(release(), effect.ShiftTraffic{Epoch: 4, To: v1alpha1.Green, Services: writes("shop", "admin")})
+	c.must(release(), effect.ShiftTraffic{Epoch: 4, To: v1alpha1.Green, Slots: allTo(greenSlot), Services: writes("shop", "admin")})
 	for _, name := range []string{"shop", "admin"} {
 		svc := get[corev1.Service](c, name)
 		if !reflect.DeepEqual(svc.Spec.Selector, ours("green")) || svc.Annotations[v1alpha1.EpochAnnotation] != "4" || svc.Labels[v1alpha1.ReleaseLabel] != "shop" {
@@ -261,7 +272,7 @@ func TestServicesThatOthersWrite(t *testing.T) {
 			if err := c.Update(t.Context(), changed); err != nil {
 				t.Fatal(err)
 			}
-			err := c.carry(release(), effect.ShiftTraffic{Epoch: 5, To: v1alpha1.Green, Services: []world.Seen{read}})
+			err := c.carry(release(), effect.ShiftTraffic{Epoch: 5, To: v1alpha1.Green, Slots: allTo(greenSlot), Services: []world.Seen{read}})
 			if apierrors.IsConflict(err) != tc.conflict || (err != nil) != tc.conflict {
 				t.Errorf("got %v, want a conflict: %t", err, tc.conflict)
 			}
@@ -304,7 +315,7 @@ func TestShiftTrafficOfAnotherVersion(t *testing.T) {
 			c := newCluster(t, service("shop"), service("admin"))
 			w := writes("shop", "admin")
 			w[0].ResourceVersion = "6"
-			err := c.carry(release(), effect.ShiftTraffic{Epoch: 4, To: v1alpha1.Green, Services: w, Policies: policies})
+			err := c.carry(release(), effect.ShiftTraffic{Epoch: 4, To: v1alpha1.Green, Slots: allTo(greenSlot), Services: w, Policies: policies})
 			if !apierrors.IsConflict(err) || !strings.Contains(err.Error(), "patch Service prod/shop") {
 				t.Errorf("got %v", err)
 			}
@@ -350,7 +361,7 @@ func TestPoliciesAreReadAgain(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			c := newCluster(t, append(tc.live, service("shop"))...)
 			c.read = tc.read
-			err := c.carry(release(), effect.ShiftTraffic{Epoch: 4, To: v1alpha1.Green, Policies: tc.judged, Services: writes("shop")})
+			err := c.carry(release(), effect.ShiftTraffic{Epoch: 4, To: v1alpha1.Green, Slots: allTo(greenSlot), Policies: tc.judged, Services: writes("shop")})
 			if (err != nil) != tc.holds || len(c.writes) > 0 == tc.holds {
 				t.Errorf("got %v and writes %v, want held %v", err, c.writes, tc.holds)
 			}
@@ -377,7 +388,7 @@ func TestPromotionComesTooLate(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			c := newCluster(t, policy(), service("shop"))
 			c.actor.Now = func() time.Time { return tc.now }
-			err := c.carry(release(), effect.ShiftTraffic{Epoch: 4, To: v1alpha1.Green, Policies: judged, ValidUntil: tc.until, Services: writes("shop")})
+			err := c.carry(release(), effect.ShiftTraffic{Epoch: 4, To: v1alpha1.Green, Slots: allTo(greenSlot), Policies: judged, ValidUntil: tc.until, Services: writes("shop")})
 			if errors.Is(err, act.ErrTooLate) != tc.holds || err != nil != tc.holds || act.IsOutdated(err) != tc.holds || len(c.writes) > 0 == tc.holds {
 				t.Errorf("got %v and writes %v, want held %v", err, c.writes, tc.holds)
 			}
@@ -396,7 +407,7 @@ func TestFence(t *testing.T) {
 
 func TestApplyingADeployment(t *testing.T) {
 	c := newCluster(t)
-	c.must(release(), effect.ApplyDeployment{Color: v1alpha1.Blue, RevisionHash: "r1", Replicas: 3, Template: release().Spec.Template, MinReadySeconds: 5, ProgressDeadlineSeconds: 600})
+	c.must(release(), effect.ApplyDeployment{Slot: blueSlot, RevisionHash: "r1", Replicas: 3, Template: release().Spec.Template, MinReadySeconds: 5, ProgressDeadlineSeconds: 600})
 	d := get[appsv1.Deployment](c, "shop-blue")
 	if len(d.OwnerReferences) > 0 {
 		t.Errorf("I17: it goes with the Release: %v", d.OwnerReferences)
@@ -416,7 +427,7 @@ func TestApplyingADeployment(t *testing.T) {
 	if err := c.Update(t.Context(), d); err != nil {
 		t.Fatal(err)
 	}
-	again := effect.ApplyDeployment{Color: v1alpha1.Blue, Generation: 4, RevisionHash: "r2", Replicas: 2, Template: rel.Spec.Template}
+	again := effect.ApplyDeployment{Slot: blueSlot, Generation: 4, RevisionHash: "r2", Replicas: 2, Template: rel.Spec.Template}
 	c.must(rel, again)
 	next := get[appsv1.Deployment](c, "shop-blue")
 	if next.Spec.Template.Spec.Containers[0].Image != "v2" || next.Spec.Template.Labels[v1alpha1.RevisionLabel] != "r2" || *next.Spec.Replicas != 2 {
@@ -439,7 +450,7 @@ func TestApplyingADeployment(t *testing.T) {
 // fake client does not.
 func standing(c *cluster, generation int64) *appsv1.Deployment {
 	c.Helper()
-	c.must(release(), effect.ApplyDeployment{Color: v1alpha1.Blue, RevisionHash: "r1", Template: release().Spec.Template, Replicas: 3})
+	c.must(release(), effect.ApplyDeployment{Slot: blueSlot, RevisionHash: "r1", Template: release().Spec.Template, Replicas: 3})
 	d := get[appsv1.Deployment](c, "shop-blue")
 	d.Generation = generation
 	if err := c.Update(c.Context(), d); err != nil {
@@ -455,21 +466,21 @@ func TestScale(t *testing.T) {
 	if err := c.Update(c.Context(), d); err != nil {
 		t.Fatal(err)
 	}
-	c.must(release(), effect.Scale{Color: v1alpha1.Blue, Generation: 4, Replicas: 0, Resume: true})
+	c.must(release(), effect.Scale{Slot: blueSlot, Generation: 4, Replicas: 0, Resume: true})
 	next := get[appsv1.Deployment](c, "shop-blue")
 	if *next.Spec.Replicas != 0 || next.Spec.Paused || !reflect.DeepEqual(next.Spec.Template, d.Spec.Template) {
 		t.Errorf("it is now %+v", next.Spec)
 	}
-	if err := c.carry(release(), effect.Scale{Color: v1alpha1.Blue, Generation: 3, Replicas: 3, Resume: true}); !apierrors.IsConflict(err) {
+	if err := c.carry(release(), effect.Scale{Slot: blueSlot, Generation: 3, Replicas: 3, Resume: true}); !apierrors.IsConflict(err) {
 		t.Errorf("of another generation: %v", err)
 	}
 	c.writes = nil
-	c.must(release(), effect.Scale{Color: v1alpha1.Blue, ResourceVersion: next.ResourceVersion, Replicas: 5})
+	c.must(release(), effect.Scale{Slot: blueSlot, ResourceVersion: next.ResourceVersion, Replicas: 5})
 	if n := *get[appsv1.Deployment](c, "shop-blue").Spec.Replicas; n != 5 || !slices.Equal(c.writes, []string{"scale shop-blue"}) ||
 		!slices.Equal(c.actor.Outdated, []string{next.ResourceVersion}) {
 		t.Errorf("it has %d replicas after the writes %v, and outdated are %v", n, c.writes, c.actor.Outdated)
 	}
-	if err := c.carry(release(), effect.Scale{Color: v1alpha1.Blue, ResourceVersion: next.ResourceVersion}); !apierrors.IsConflict(err) {
+	if err := c.carry(release(), effect.Scale{Slot: blueSlot, ResourceVersion: next.ResourceVersion}); !apierrors.IsConflict(err) {
 		t.Errorf("of another resourceVersion: %v", err)
 	}
 }
@@ -477,7 +488,7 @@ func TestScale(t *testing.T) {
 func TestRefusedControllerRevisionDoesNotStopTheDeployment(t *testing.T) {
 	c := newCluster(t)
 	c.refuse = apierrors.NewForbidden(schema.GroupResource{}, "", errors.New("another policy"))
-	err := c.carry(release(), effect.StoreRevision{Stored: &revision.Stored{Digest: "1", Content: "{}"}}, effect.ApplyDeployment{Color: v1alpha1.Green}, effect.RoutePreview{Service: "shop", Preview: "late"})
+	err := c.carry(release(), effect.StoreRevision{Stored: &revision.Stored{Digest: "1", Content: "{}"}}, effect.ApplyDeployment{Slot: greenSlot}, effect.RoutePreview{Service: "shop", Preview: "late"})
 	if !act.IsRefused(err) || !slices.Equal(c.writes, []string{"create shop.countersign-revision-1", "create shop-green"}) {
 		t.Errorf("it wrote %v, and returned %v", c.writes, err)
 	}

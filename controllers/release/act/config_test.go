@@ -9,16 +9,17 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/release/act"
-	"github.com/countersign/countersign/internal/approval"
-	"github.com/countersign/countersign/internal/revision/configcopy"
-	"github.com/countersign/countersign/internal/rollout/effect"
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/release/act"
+	"github.com/countersign/countersign/internal/approval"
+	"github.com/countersign/countersign/internal/revision/configcopy"
+	"github.com/countersign/countersign/internal/rollout/effect"
 )
 
 var hasher = configcopy.NewHasher(bytes.Repeat([]byte{1}, configcopy.KeySize))
@@ -186,7 +187,7 @@ func TestMarkAndDeleteConfig(t *testing.T) {
 func TestOrphanConfig(t *testing.T) {
 	copied := &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Namespace: "prod", Name: "copy", UID: "c", Labels: map[string]string{v1alpha1.ReleaseLabel: "shop"}}}
 	c := newCluster(t, copied)
-	c.must(release(), effect.ApplyDeployment{Color: v1alpha1.Blue, RevisionHash: "r1", Replicas: 3})
+	c.must(release(), effect.ApplyDeployment{Slot: blueSlot, RevisionHash: "r1", Replicas: 3})
 	leave := effect.Orphan{
 		Ref:    effect.Ref{Kind: effect.ConfigMap, Name: "copy", UID: "c", ResourceVersion: get[corev1.ConfigMap](c, "copy").ResourceVersion},
 		Owners: []effect.Ref{{Kind: effect.Deployment, Name: "shop-blue", UID: string(get[appsv1.Deployment](c, "shop-blue").UID)}},

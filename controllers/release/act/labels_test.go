@@ -7,11 +7,14 @@ import (
 	"maps"
 	"testing"
 
-	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/internal/rollout/effect"
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/rollout/effect"
+	"github.com/countersign/countersign/internal/rollout/world"
+	"github.com/countersign/countersign/internal/workload/propagation"
 )
 
 func TestADeploymentInheritsLabels(t *testing.T) {
@@ -23,7 +26,8 @@ func TestADeploymentInheritsLabels(t *testing.T) {
 	want := map[string]string{
 		"team": "shop", "app.kubernetes.io/managed-by": "countersign", "notcountersign.dev/x": "y", v1alpha1.ReleaseLabel: "shop", v1alpha1.ColorLabel: "blue",
 	}
-	c.must(rel, effect.ApplyDeployment{Color: v1alpha1.Blue, RevisionHash: "r1", Replicas: 1})
+	metadata := func() propagation.Metadata { return (&world.World{Release: *rel}).MetadataFor("shop") }
+	c.must(rel, effect.ApplyDeployment{Slot: blueSlot, RevisionHash: "r1", Replicas: 1, Metadata: metadata()})
 	d := get[appsv1.Deployment](c, "shop-blue")
 	if !maps.Equal(d.Labels, want) || len(d.Spec.Selector.MatchLabels) != 2 || d.Spec.Template.Labels["team"] != "" {
 		t.Errorf("it has the labels %v, the selector %v, and Pods with %v", d.Labels, d.Spec.Selector, d.Spec.Template.Labels)
@@ -37,9 +41,9 @@ func TestADeploymentInheritsLabels(t *testing.T) {
 		action effect.Action
 		want   string
 	}{
-		{effect.Restart{Color: v1alpha1.Blue, Generation: 1, Number: 1}, "shop"},
-		{effect.ApplyDeployment{Color: v1alpha1.Blue, Generation: 1, RevisionHash: "r0"}, "shop"},
-		{effect.ApplyDeployment{Color: v1alpha1.Blue, Generation: 1, RevisionHash: "r2", RevisionNumber: 2}, "store"},
+		{effect.Restart{Slot: blueSlot, Generation: 1, Mark: 1}, "shop"},
+		{effect.ApplyDeployment{Slot: blueSlot, Generation: 1, RevisionHash: "r0", Metadata: metadata(), ChangesMetadata: true}, "shop"},
+		{effect.ApplyDeployment{Slot: blueSlot, Generation: 1, RevisionNumber: 2, Metadata: metadata(), ChangesMetadata: true}, "store"},
 	} {
 		c.must(rel, step.action)
 		if got := get[appsv1.Deployment](c, "shop-blue").Labels["team"]; got != step.want {
@@ -51,7 +55,7 @@ func TestADeploymentInheritsLabels(t *testing.T) {
 func TestADeploymentOutlivesItsController(t *testing.T) {
 	rel := release()
 	c := newCluster(t, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: rel.Namespace, UID: "n"}})
-	c.must(rel, effect.ApplyDeployment{Color: v1alpha1.Blue, RevisionHash: "r1", Replicas: 1})
+	c.must(rel, effect.ApplyDeployment{Slot: blueSlot, RevisionHash: "r1", Replicas: 1})
 	d := get[appsv1.Deployment](c, "shop-blue")
 	if o := d.OwnerReferences; !metav1.IsControlledBy(d, rel) || len(o) != 2 || o[1].Kind != "Namespace" || o[1].UID != "n" {
 		t.Errorf("I17: the owners are %+v", o)
@@ -60,7 +64,7 @@ func TestADeploymentOutlivesItsController(t *testing.T) {
 	if err := c.Update(t.Context(), d); err != nil {
 		t.Fatal(err)
 	}
-	c.must(rel, effect.ApplyDeployment{Color: v1alpha1.Blue, Generation: 1, RevisionHash: "r2", RevisionNumber: 2})
+	c.must(rel, effect.ApplyDeployment{Slot: blueSlot, Generation: 1, RevisionHash: "r2", RevisionNumber: 2})
 	if o := get[appsv1.Deployment](c, "shop-blue").OwnerReferences; len(o) != 2 {
 		t.Errorf("with the next candidate, the owners are %+v", o)
 	}

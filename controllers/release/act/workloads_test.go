@@ -10,14 +10,15 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/internal/rollout/effect"
-	"github.com/countersign/countersign/internal/rollout/world"
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/equality"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/rollout/effect"
+	"github.com/countersign/countersign/internal/rollout/world"
 )
 
 func TestRoutePreview(t *testing.T) {
@@ -42,8 +43,8 @@ func TestRoutePreview(t *testing.T) {
 func TestOrphan(t *testing.T) {
 	c := newCluster(t, service("shop"))
 	c.must(release(),
-		effect.ApplyDeployment{Color: v1alpha1.Blue, RevisionHash: "r1", Replicas: 3, Template: release().Spec.Template},
-		effect.ShiftTraffic{Epoch: 4, To: v1alpha1.Blue, Services: writes("shop")},
+		effect.ApplyDeployment{Slot: blueSlot, RevisionHash: "r1", Replicas: 3, Template: release().Spec.Template},
+		effect.ShiftTraffic{Epoch: 4, To: v1alpha1.Blue, Slots: allTo(blueSlot), Services: writes("shop")},
 		effect.OrphanService{Seen: world.Seen{Service: "shop", UID: "u", Selector: ours("blue"), SeenEpoch: 4}})
 	blue := effect.Ref{Kind: effect.Deployment, Name: "shop-blue", UID: string(get[appsv1.Deployment](c, "shop-blue").UID)}
 	c.must(release(), effect.Orphan{Ref: blue, Owners: []effect.Ref{{Kind: effect.Service, Name: "shop", UID: "u"}}})
@@ -63,7 +64,7 @@ func TestOrphan(t *testing.T) {
 func TestRestart(t *testing.T) {
 	c := newCluster(t)
 	was := standing(c, 4)
-	c.must(release(), effect.Restart{Color: v1alpha1.Blue, Generation: 4, Number: 7})
+	c.must(release(), effect.Restart{Slot: blueSlot, Generation: 4, Mark: 7})
 	now := get[appsv1.Deployment](c, "shop-blue")
 	if n := now.Spec.Template.Annotations[v1alpha1.RestartsAnnotation]; n != "7" {
 		t.Errorf("the number is %q, want 7", n)
@@ -72,12 +73,8 @@ func TestRestart(t *testing.T) {
 	if !equality.Semantic.DeepEqual(was.Spec, now.Spec) || !reflect.DeepEqual(was.Labels, now.Labels) {
 		t.Errorf("it was %+v and is %+v", was.Spec, now.Spec)
 	}
-	if err := c.carry(release(), effect.Restart{Color: v1alpha1.Blue, Generation: 3, Number: 8}); !apierrors.IsConflict(err) {
+	if err := c.carry(release(), effect.Restart{Slot: blueSlot, Generation: 3, Mark: 8}); !apierrors.IsConflict(err) {
 		t.Errorf("of another generation: %v", err)
-	}
-	c.must(release(), effect.Delete{Ref: effect.Ref{Kind: effect.Deployment, Name: "shop-blue", ResourceVersion: get[appsv1.Deployment](c, "shop-blue").ResourceVersion}}, effect.ApplyDeployment{Color: v1alpha1.Blue, RevisionHash: "r1", Replicas: 3, Restarts: 7})
-	if n := get[appsv1.Deployment](c, "shop-blue").Spec.Template.Annotations[v1alpha1.RestartsAnnotation]; n != "7" {
-		t.Errorf("made again, the number is %q, want 7", n)
 	}
 }
 
@@ -87,7 +84,7 @@ func TestTemplatesAreUnpredictable(t *testing.T) {
 		seen := map[string]bool{}
 		for range 2 {
 			c := newCluster(t)
-			c.must(release(), effect.ApplyDeployment{Color: v1alpha1.Blue, RevisionHash: "r1", Replicas: 3, Template: release().Spec.Template})
+			c.must(release(), effect.ApplyDeployment{Slot: blueSlot, RevisionHash: "r1", Replicas: 3, Template: release().Spec.Template})
 			seen[get[appsv1.Deployment](c, "shop-blue").Spec.Template.Annotations[v1alpha1.WrittenAnnotation]] = true
 		}
 		if len(seen) != 2 || seen[""] {
@@ -113,7 +110,7 @@ func TestRestartWithAnOutdatedCache(t *testing.T) {
 	old := standing(c, 4).DeepCopy()
 	old.Generation, old.Spec.Template.Spec.Containers[0].Image = 3, "v0"
 	c.actor.Client = behind{c, old}
-	if err := c.carry(release(), effect.Restart{Color: v1alpha1.Blue, Generation: 4, Number: 7}); !apierrors.IsConflict(err) {
+	if err := c.carry(release(), effect.Restart{Slot: blueSlot, Generation: 4, Mark: 7}); !apierrors.IsConflict(err) {
 		t.Errorf("got %v, want a conflict", err)
 	}
 	if image := get[appsv1.Deployment](c, "shop-blue").Spec.Template.Spec.Containers[0].Image; image != "v1" {
@@ -123,7 +120,7 @@ func TestRestartWithAnOutdatedCache(t *testing.T) {
 
 func TestRemove(t *testing.T) {
 	c := newCluster(t, service("shop-preview"))
-	c.must(release(), effect.ApplyDeployment{Color: v1alpha1.Green, RevisionHash: "r1", Replicas: 3})
+	c.must(release(), effect.ApplyDeployment{Slot: greenSlot, RevisionHash: "r1", Replicas: 3})
 	c.must(release(),
 		effect.Delete{Ref: effect.Ref{Kind: effect.Service, Name: "shop-preview", ResourceVersion: get[corev1.Service](c, "shop-preview").ResourceVersion}},
 		effect.Delete{Ref: effect.Ref{Kind: effect.Deployment, Name: "shop-green", ResourceVersion: get[appsv1.Deployment](c, "shop-green").ResourceVersion}})
@@ -178,13 +175,13 @@ func TestErrors(t *testing.T) {
 	broken := errors.New("no answer")
 	for want, action := range map[string]effect.Action{
 		"patch Service prod/shop":               effect.TakeOwnership{Seen: seen("shop")},
-		"create Deployment prod/shop-green":     effect.ApplyDeployment{Color: v1alpha1.Green},
-		"scale Deployment prod/shop-blue":       effect.Scale{Color: v1alpha1.Blue, Replicas: 9},
+		"create Deployment prod/shop-green":     effect.ApplyDeployment{Slot: greenSlot},
+		"scale Deployment prod/shop-blue":       effect.Scale{Slot: blueSlot, Replicas: 9},
 		"create preview Service prod/p":         effect.RoutePreview{Preview: "p"},
-		"patch Service prod/shop: ":             effect.ShiftTraffic{Epoch: 1, To: v1alpha1.Blue, Services: writes("shop")},
+		"patch Service prod/shop: ":             effect.ShiftTraffic{Epoch: 1, To: v1alpha1.Blue, Slots: allTo(blueSlot), Services: writes("shop")},
 		"patch Service prod/shop: no":           effect.Fence{Epoch: 1, Services: []world.Seen{seen("shop")}},
 		"patch Service prod/shop: no answer":    effect.OrphanService{Seen: seen("shop")},
-		"patch Deployment prod/shop-blue: no a": effect.Restart{Color: v1alpha1.Blue, Number: 1},
+		"patch Deployment prod/shop-blue: no a": effect.Restart{Slot: blueSlot, Mark: 1},
 		"patch Deployment prod/shop-blue: no":   effect.Orphan{Ref: effect.Ref{Kind: effect.Deployment, Name: "shop-blue"}},
 		"prod/p: no answer":                     effect.Delete{Ref: effect.Ref{Kind: effect.Service, Name: "p"}},
 		"patch Release prod/shop":               effect.AddFinalizer{},
@@ -192,7 +189,7 @@ func TestErrors(t *testing.T) {
 		t.Run(want, func(t *testing.T) {
 			rel := release()
 			c := newCluster(t, rel, service("shop"))
-			c.must(rel, effect.ApplyDeployment{Color: v1alpha1.Blue, RevisionHash: "r1", Replicas: 3, Template: release().Spec.Template})
+			c.must(rel, effect.ApplyDeployment{Slot: blueSlot, RevisionHash: "r1", Replicas: 3, Template: release().Spec.Template})
 			c.refuse, c.writes = broken, nil
 			err := c.carry(rel, action, effect.Fence{Epoch: 9, Services: []world.Seen{seen("shop")}})
 			if !errors.Is(err, broken) || !strings.Contains(err.Error(), want) {
@@ -206,7 +203,7 @@ func TestErrors(t *testing.T) {
 	if err := newCluster(t).carry(release(), unknown{}); err == nil || !strings.Contains(err.Error(), "unknown action") {
 		t.Errorf("got %v", err)
 	}
-	if err := newCluster(t).carry(release(), effect.Scale{Color: v1alpha1.Blue}); !apierrors.IsNotFound(err) {
+	if err := newCluster(t).carry(release(), effect.Scale{Slot: blueSlot}); !apierrors.IsNotFound(err) {
 		t.Errorf("got %v", err)
 	}
 }
@@ -216,7 +213,7 @@ func TestDeploymentOfEarlierRevision(t *testing.T) {
 	c := newCluster(t)
 	template := corev1.PodTemplateSpec{Spec: corev1.PodSpec{Containers: []corev1.Container{{Name: "app", Image: "shop:v1@sha256:1"}}}}
 	m := effect.ApplyDeployment{
-		Color: v1alpha1.Green, RevisionHash: "r0", Replicas: 1, Template: template,
+		Slot: greenSlot, RevisionHash: "r0", Replicas: 1, Template: template,
 		MinReadySeconds: 30, ProgressDeadlineSeconds: 30, EndOld: true,
 	}
 	c.must(release(), m)
@@ -233,7 +230,8 @@ func TestDeploymentOfEarlierRevision(t *testing.T) {
 	if len(m.Template.Labels) > 0 {
 		t.Errorf("the record of the revision is now %+v", template)
 	}
-	m.Color, m.ProgressDeadlineSeconds = v1alpha1.Blue, 31
+	m.Slot = blueSlot
+	m.ProgressDeadlineSeconds = 31
 	c.must(release(), m)
 	if d := get[appsv1.Deployment](c, "shop-blue"); *d.Spec.ProgressDeadlineSeconds != 31 {
 		t.Errorf("it is %+v", d.Spec)

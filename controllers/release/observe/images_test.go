@@ -23,7 +23,7 @@ func TestImages(t *testing.T) {
 			p := pod("a", "blue", true)
 			p.Spec.Containers = []corev1.Container{{Name: "app", Image: tc.image}}
 			p.Status.ContainerStatuses = []corev1.ContainerStatus{{Name: "app", ImageID: tc.reported}}
-			if got := see(t, deployment("blue"), p).Blue.Pods[0].Images["app"]; got != tc.want {
+			if got := blueOf(see(t, deployment("blue"), p)).Pods[0].Images["app"]; got != tc.want {
 				t.Errorf("got %q, want %q", got, tc.want)
 			}
 		})

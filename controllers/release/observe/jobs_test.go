@@ -10,13 +10,14 @@ import (
 	"testing"
 	"time"
 
-	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/internal/rollout/world"
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/rollout/world"
 )
 
 func job(change func(*batchv1.Job)) *batchv1.Job {
@@ -144,7 +145,7 @@ func TestTrouble(t *testing.T) {
 			if text := got.Jobs[0].Trouble; !strings.HasPrefix(text, tc.want) || tc.want == "" && text != "" || len(text) > 384 {
 				t.Errorf("it is in trouble by %q, want %q", text, tc.want)
 			}
-			if len(got.Blue.Pods)+len(got.Green.Pods) > 0 {
+			if len(blueOf(got).Pods)+len(greenOf(got).Pods) > 0 {
 				t.Errorf("its Pods count as those of a color")
 			}
 		})
@@ -174,7 +175,7 @@ func TestTroubleOfAColor(t *testing.T) {
 	ending := starts("ending", false)
 	ending.DeletionTimestamp, ending.Finalizers = &metav1.Time{Time: time.Unix(1, 0)}, []string{"x/y"}
 	got := map[string]string{}
-	for _, p := range see(t, starts("waits", false), starts("ready", true), ending).Green.Pods {
+	for _, p := range greenOf(see(t, starts("waits", false), starts("ready", true), ending)).Pods {
 		got[p.Name] = p.Trouble
 	}
 	if want := map[string]string{"waits": "its container app cannot start with image  (ImagePullBackOff)", "ready": "", "ending": ""}; !maps.Equal(got, want) {

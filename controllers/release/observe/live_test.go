@@ -10,16 +10,17 @@ import (
 	"testing"
 	"time"
 
-	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/release/caches"
-	"github.com/countersign/countersign/controllers/release/observe"
-	"github.com/countersign/countersign/internal/approval/receipt"
-	"github.com/countersign/countersign/internal/rollout/world"
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	discoveryv1 "k8s.io/api/discovery/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/release/caches"
+	"github.com/countersign/countersign/controllers/release/observe"
+	"github.com/countersign/countersign/internal/approval/receipt"
+	"github.com/countersign/countersign/internal/rollout/world"
 )
 
 // The cache has EndpointSlices only for Services that a Release owns, and gets them with a
@@ -120,8 +121,8 @@ func TestManyPods(t *testing.T) {
 	t.Run("sec/219", func(t *testing.T) {
 		live := &paged{pages: [][]corev1.Pod{{*pod("a", "blue", true), *pod("b", "green", true)}, {*pod("c", "blue", true)}}}
 		s := world.World{Release: *release()}
-		if err := observe.RereadPods(t.Context(), live, &s); err != nil || len(s.Blue.Pods) != 2 || len(s.Green.Pods) != 1 || live.limit != 50 {
-			t.Errorf("it sees %+v and %+v, %d at a time, %v", s.Blue.Pods, s.Green.Pods, live.limit, err)
+		if err := observe.RereadPods(t.Context(), live, &s); err != nil || len(blueOf(s).Pods) != 2 || len(greenOf(s).Pods) != 1 || live.limit != 50 {
+			t.Errorf("it sees %+v and %+v, %d at a time, %v", blueOf(s).Pods, greenOf(s).Pods, live.limit, err)
 		}
 	})
 }
@@ -166,8 +167,8 @@ func TestOrphanedDeploymentsAreReadLive(t *testing.T) {
 	orphan := deployment("blue")
 	orphan.Labels = nil
 	s, err := readWorld(t, release(), newReader(t, pod("a", "blue", true)), newReader(t, orphan))
-	if err != nil || !s.Blue.Exists || !s.Blue.Foreign || s.Green.Exists {
-		t.Errorf("it sees %+v, %v", s.Blue, err)
+	if err != nil || !blueOf(s).Exists || !blueOf(s).Foreign || greenOf(s).Exists {
+		t.Errorf("it sees %+v, %v", blueOf(s), err)
 	}
 }
 
@@ -177,13 +178,13 @@ func TestDeploymentsThatAreNeededAreReadLive(t *testing.T) {
 	foreign := deployment("blue")
 	foreign.Labels = nil
 	cache, live := newReader(t), newReader(t, foreign)
-	if s, err := readWorld(t, release(), cache, live); err != nil || s.Blue.ResourceVersion != "" || live.read["Deployment"] > 0 {
-		t.Errorf("it sees %+v, %v, %v", s.Blue, live.read, err)
+	if s, err := readWorld(t, release(), cache, live); err != nil || blueOf(s).ResourceVersion != "" || live.read["Deployment"] > 0 {
+		t.Errorf("it sees %+v, %v, %v", blueOf(s), live.read, err)
 	}
 	rel := release()
 	rel.Status.Candidate = &v1alpha1.CandidateStatus{Color: v1alpha1.Blue}
-	if s, err := readWorld(t, rel, cache, live); err != nil || !s.Blue.Exists || !s.Blue.Foreign || live.read["Deployment"] != 1 {
-		t.Errorf("it sees %+v, %v, %v", s.Blue, live.read, err)
+	if s, err := readWorld(t, rel, cache, live); err != nil || !blueOf(s).Exists || !blueOf(s).Foreign || live.read["Deployment"] != 1 {
+		t.Errorf("it sees %+v, %v, %v", blueOf(s), live.read, err)
 	}
 }
 
@@ -208,8 +209,8 @@ func TestLargeObjectsAreReadLive(t *testing.T) {
 	for i := range 8000 {
 		large.Spec.Selector[fmt.Sprint("a", i)] = "b"
 	}
-	if s := see(t, d, large); len(s.Blue.Template.Spec.Containers[0].Env) != 10_000 || len(s.Services[0].Selector) != 8002 {
-		t.Errorf("it sees %d variables and a selector of %d", len(s.Blue.Template.Spec.Containers[0].Env), len(s.Services[0].Selector))
+	if s := see(t, d, large); len(blueOf(s).Template.Spec.Containers[0].Env) != 10_000 || len(s.Services[0].Selector) != 8002 {
+		t.Errorf("it sees %d variables and a selector of %d", len(blueOf(s).Template.Spec.Containers[0].Env), len(s.Services[0].Selector))
 	}
 }
 
@@ -218,9 +219,9 @@ func TestOwnDeploymentIsReadFromTheCache(t *testing.T) {
 	for color, reads := range map[v1alpha1.Color]int{v1alpha1.Blue: 0, v1alpha1.Green: 1} {
 		live := newReader(t, deployment("blue"))
 		o := observer(newReader(t, deployment("blue")), live, nil, key)
-		o.Written = map[v1alpha1.Color]world.TemplateWrite{color: {}}
-		if w := look(t, o, release()); !w.Blue.Exists || live.read["Deployment"] != reads {
-			t.Errorf("after a write of %s, it reads %v, and blue exists: %t", color, live.read, w.Blue.Exists)
+		o.Written = map[v1alpha1.Slot]world.TemplateWrite{slotOf(color): {}}
+		if w := look(t, o, release()); !blueOf(w).Exists || live.read["Deployment"] != reads {
+			t.Errorf("after a write of %s, it reads %v, and blue exists: %t", color, live.read, blueOf(w).Exists)
 		}
 	}
 }
@@ -233,7 +234,7 @@ func TestReplicaSetThatStillWantsPods(t *testing.T) {
 				ObjectMeta: meta("shop-blue", v1alpha1.ReleaseLabel, "shop", v1alpha1.ColorLabel, "blue"), Spec: appsv1.DeploymentSpec{Replicas: new(int32(2))},
 				Status: appsv1.DeploymentStatus{Replicas: 2, UpdatedReplicas: 2, AvailableReplicas: 2, UnavailableReplicas: unavailable},
 			}
-			if got := see(t, d).Blue.IsComplete(2); got != complete {
+			if got := blueOf(see(t, d)).IsComplete(2); got != complete {
 				t.Errorf("with %d more wanted Pods, the color is complete: %t", unavailable, got)
 			}
 		}

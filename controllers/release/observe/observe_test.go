@@ -15,13 +15,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/release/caches"
-	"github.com/countersign/countersign/controllers/release/observe"
-	"github.com/countersign/countersign/internal/approval/receipt"
-	"github.com/countersign/countersign/internal/revision"
-	"github.com/countersign/countersign/internal/revision/digest"
-	"github.com/countersign/countersign/internal/rollout/world"
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	discoveryv1 "k8s.io/api/discovery/v1"
@@ -36,6 +29,14 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/client/fake"
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/release/caches"
+	"github.com/countersign/countersign/controllers/release/observe"
+	"github.com/countersign/countersign/internal/approval/receipt"
+	"github.com/countersign/countersign/internal/revision"
+	"github.com/countersign/countersign/internal/revision/digest"
+	"github.com/countersign/countersign/internal/rollout/world"
 )
 
 // reader is a fake API server. It counts reads, can return an error for one kind, and lists the last object
@@ -163,6 +164,13 @@ func release() *v1alpha1.Release {
 	}
 }
 
+func slotOf(color v1alpha1.Color) v1alpha1.Slot {
+	return v1alpha1.Slot{Kind: v1alpha1.Deployment, Workload: "shop", Color: color}
+}
+
+func blueOf(w world.World) *world.Instance  { return w.Instance(slotOf(v1alpha1.Blue)) }
+func greenOf(w world.World) *world.Instance { return w.Instance(slotOf(v1alpha1.Green)) }
+
 func deployment(color string) *appsv1.Deployment {
 	n := int32(3)
 	d := &appsv1.Deployment{ObjectMeta: meta("shop-"+color, v1alpha1.ReleaseLabel, "shop", v1alpha1.ColorLabel, color)}
@@ -216,7 +224,7 @@ func endpoints(service, name string, pods ...string) *discoveryv1.EndpointSlice 
 
 func TestReleaseWithoutObjects(t *testing.T) {
 	s := see(t)
-	if s.Blue.Exists || s.Green.Exists || s.Blue.Name != "shop-blue" || len(s.Services) != 1 || s.Services[0].Exists || s.Services[0].Preview.Name != "shop-preview" {
+	if blueOf(s).Exists || greenOf(s).Exists || blueOf(s).Name != "shop-blue" || len(s.Services) != 1 || s.Services[0].Exists || s.Services[0].Preview.Name != "shop-preview" {
 		t.Errorf("it sees %+v", s)
 	}
 	if len(s.Policies) > 0 || s.Authors.Known || s.Authors.Why == "" || s.RevisionHash == "" || s.Cluster != "c1" || !s.Now.Equal(noon) || len(s.CheckResults) != 1 {
@@ -244,14 +252,14 @@ func TestWorkloads(t *testing.T) {
 	now := metav1.NewTime(noon)
 	leaving.DeletionTimestamp, leaving.Finalizers = &now, []string{"foregroundDeletion"}
 	s := see(t, deployment("blue"), leaving, pod("b", "blue", true), pod("a", "blue", false), pod("x", "pink", true))
-	b := s.Blue
+	b := blueOf(s)
 	if !b.Exists || b.Foreign || b.RevisionHash != "r1" || b.Restarts != 7 || b.Replicas != 3 || !b.StatusIsCurrent || b.Total != 4 || b.Updated != 3 || b.Available != 1 || b.ResourceVersion == "" {
 		t.Errorf("blue is %+v", b)
 	}
 	if b.Ready != 1 {
 		t.Errorf("%d Pods are ready, and one of those that the Deployment counts no longer is", b.Ready)
 	}
-	if ended := pod("e", "blue", false); !see(t, deployment("blue"), phased(ended, corev1.PodFailed)).Blue.Pods[0].Ended || b.Pods[0].Ended {
+	if ended := pod("e", "blue", false); !blueOf(see(t, deployment("blue"), phased(ended, corev1.PodFailed))).Pods[0].Ended || b.Pods[0].Ended {
 		t.Errorf("a Pod that has failed has not ended, or one that runs has")
 	}
 	if len(b.Pods) != 2 || b.Pods[0].Name != "a" || b.Pods[0].Ready || !b.Pods[1].Ready || b.Pods[1].IP != "10.0.0.1" || b.Pods[1].RevisionHash != "r1" {
@@ -259,17 +267,17 @@ func TestWorkloads(t *testing.T) {
 	}
 	bare := pod("bare", "blue", true)
 	bare.OwnerReferences = nil
-	if got := see(t, deployment("blue"), bare).Blue.Pods[0].RevisionHash; got != "" {
+	if got := blueOf(see(t, deployment("blue"), bare)).Pods[0].RevisionHash; got != "" {
 		t.Errorf("sec/187: a Pod without a ReplicaSet counts as revision %s", got)
 	}
-	if s.Green.Exists || s.Green.ResourceVersion == "" {
-		t.Errorf("one that is being deleted is %+v", s.Green)
+	if greenOf(s).Exists || greenOf(s).ResourceVersion == "" {
+		t.Errorf("one that is being deleted is %+v", greenOf(s))
 	}
 	foreign, unsettled := deployment("blue"), deployment("green")
 	foreign.Labels[v1alpha1.ReleaseLabel] = "other"
 	unsettled.Generation = 3
-	if s := see(t, foreign, unsettled); !s.Blue.Foreign || s.Green.StatusIsCurrent {
-		t.Errorf("blue is %+v, green %+v", s.Blue, s.Green)
+	if s := see(t, foreign, unsettled); !blueOf(s).Foreign || greenOf(s).StatusIsCurrent {
+		t.Errorf("blue is %+v, green %+v", blueOf(s), greenOf(s))
 	}
 }
 
@@ -282,8 +290,8 @@ func TestOrphanedDeployment(t *testing.T) {
 	for name, there := range map[string][]client.Object{"orphaned": {given}, "deleted": nil} {
 		t.Run(name, func(t *testing.T) {
 			s, err := readWorld(t, release(), newReader(t, deployment("blue")), newReader(t, there...))
-			if err != nil || s.Blue.Exists != (there != nil) || s.Blue.Foreign != (there != nil) {
-				t.Errorf("blue is %+v, %v", s.Blue, err)
+			if err != nil || blueOf(s).Exists != (there != nil) || blueOf(s).Foreign != (there != nil) {
+				t.Errorf("blue is %+v, %v", blueOf(s), err)
 			}
 		})
 	}

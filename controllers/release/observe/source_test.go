@@ -75,8 +75,8 @@ func TestWorkloadRef(t *testing.T) {
 	t.Run("sec/132 a Deployment of another Release is no source", func(t *testing.T) {
 		for _, label := range []string{v1alpha1.ReleaseLabel, v1alpha1.TemplateOfLabel} {
 			r := newReader(t, referenced("v1", map[string]string{label: "other"}))
-			if s := look(t, observer(r, r, nil, key), referencing()); s.Source.Name != "" || len(s.SpecProblems) != 1 {
-				t.Errorf("with %s, the source is %+v, and it says %q", label, s.Source, s.SpecProblems)
+			if s := look(t, observer(r, r, nil, key), referencing()); s.SourceOf("shop").Name != "" || len(s.SpecProblems) != 1 {
+				t.Errorf("with %s, the source is %+v, and it says %q", label, s.SourceOf("shop"), s.SpecProblems)
 			}
 		}
 	})
@@ -87,15 +87,15 @@ func TestWorkloadRef(t *testing.T) {
 		before := look(t, observer(r, r, nil, key), referencing())
 		r = newReader(t, append(sets, referenced("v2", nil))...)
 		s := look(t, observer(r, r, nil, key), referencing())
-		if a := s.AdoptedDeployment; a.PodTemplateHash != "v1" || s.InitialRevision.Hash() != before.RevisionHash || s.RevisionHash == before.RevisionHash {
+		if a := s.SourceOf("shop").Adopted; a.PodTemplateHash != "v1" || s.InitialRevision.Hash() != before.RevisionHash || s.RevisionHash == before.RevisionHash {
 			t.Errorf("the old Pods are %+v, want v1 with revision %s", a, before.RevisionHash)
 		}
-		if found := s.Source.ReplicaSets; len(found) != 3 || found[0].Replicas != 0 {
+		if found := s.SourceOf("shop").ReplicaSets; len(found) != 3 || found[0].Replicas != 0 {
 			t.Errorf("it has the ReplicaSets %+v, want its own three, the empty one first", found)
 		}
 		rel := referencing()
 		rel.Status.Adopted = &v1alpha1.AdoptedStatus{PodTemplateHash: "v2"}
-		if got := look(t, observer(r, r, nil, key), rel).AdoptedDeployment.PodTemplateHash; got != "v2" {
+		if got := look(t, observer(r, r, nil, key), rel).Sources[0].Adopted.PodTemplateHash; got != "v2" {
 			t.Errorf("the old Pods changed to %s", got)
 		}
 	})

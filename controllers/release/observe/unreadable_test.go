@@ -7,10 +7,11 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/countersign/countersign/controllers/release/observe"
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+
+	"github.com/countersign/countersign/controllers/release/observe"
 )
 
 // Objects that people can write must not keep the operator from reading a Release. A rollback
@@ -52,8 +53,8 @@ func TestUnreadableObjects(t *testing.T) {
 	})
 	t.Run("sec/141 Deployment with the name of a color", func(t *testing.T) {
 		r := newReader(t, &appsv1.Deployment{ObjectMeta: meta("shop-green"), Spec: appsv1.DeploymentSpec{Template: endless}})
-		if s := look(t, observer(r, r, &observe.Memory{}, key), release()); !s.Green.Exists || s.Green.TemplateHash != "" {
-			t.Errorf("green is %+v", s.Green)
+		if s := look(t, observer(r, r, &observe.Memory{}, key), release()); !greenOf(s).Exists || greenOf(s).TemplateHash != "" {
+			t.Errorf("green is %+v", greenOf(s))
 		}
 	})
 }
