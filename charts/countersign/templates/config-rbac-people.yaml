@@ -122,6 +122,10 @@ rules:
 - apiGroups: [""]
   resources: [pods]
   verbs: [list]
+# For doctor, which verifies the endpoints of Services.
+- apiGroups: [discovery.k8s.io]
+  resources: [endpointslices]
+  verbs: [list]
 - apiGroups: [events.k8s.io]
   resources: [events]
   verbs: [get, list, watch]

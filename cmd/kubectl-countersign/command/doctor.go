@@ -8,12 +8,6 @@ import (
 	"fmt"
 	"strconv"
 
-	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/internal/approval"
-	"github.com/countersign/countersign/internal/approval/record"
-	"github.com/countersign/countersign/internal/client/session"
-	"github.com/countersign/countersign/internal/client/view"
-	"github.com/countersign/countersign/internal/server/paging"
 	"github.com/spf13/cobra"
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
@@ -21,6 +15,13 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/pod-security-admission/api"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/approval"
+	"github.com/countersign/countersign/internal/approval/record"
+	"github.com/countersign/countersign/internal/client/session"
+	"github.com/countersign/countersign/internal/client/view"
+	"github.com/countersign/countersign/internal/server/paging"
 )
 
 // systemNamespace is where the operator runs by default.
@@ -90,6 +91,9 @@ func readGate(ctx context.Context, s *session.Session, operatorNamespace string,
 		return nil, err
 	}
 	if g.Others, err = s.Others(ctx, w); err != nil {
+		return nil, err
+	}
+	if g.Endpoints, err = s.Endpoints(ctx, g.Releases); err != nil {
 		return nil, err
 	}
 	if g.Records, err = readRecordStore(ctx, s); err != nil {

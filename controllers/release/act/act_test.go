@@ -58,12 +58,18 @@ func newCluster(t *testing.T, objects ...client.Object) *cluster {
 	c.WithWatch = fake.NewClientBuilder().WithScheme(scheme).WithObjects(objects...).WithStatusSubresource(&v1alpha1.Release{}).
 		WithInterceptorFuncs(interceptor.Funcs{
 			Create: func(ctx context.Context, w client.WithWatch, o client.Object, opts ...client.CreateOption) error {
+				if slices.Contains(opts, client.CreateOption(client.DryRunAll)) {
+					return nil
+				}
 				if err := write("create", o); err != nil {
 					return err
 				}
 				return w.Create(ctx, o, opts...)
 			},
 			Patch: func(ctx context.Context, w client.WithWatch, o client.Object, p client.Patch, opts ...client.PatchOption) error {
+				if slices.Contains(opts, client.PatchOption(client.DryRunAll)) {
+					return dryRunPatch(ctx, w, o, p)
+				}
 				if err := write("patch", o); err != nil {
 					return err
 				}
@@ -96,6 +102,14 @@ func newCluster(t *testing.T, objects ...client.Object) *cluster {
 		}).Build()
 	c.actor = act.Actor{Client: c, Live: c, Now: time.Now, Written: map[v1alpha1.Slot]world.TemplateWrite{}}
 	return c
+}
+
+// dryRunPatch patches a copy, because the fake client returns no result for a dry run.
+func dryRunPatch(ctx context.Context, r client.Reader, o client.Object, p client.Patch) error {
+	if err := r.Get(ctx, client.ObjectKeyFromObject(o), o); err != nil {
+		return err
+	}
+	return asServer(fake.NewClientBuilder().WithObjects(o).Build().Patch(ctx, o, p))
 }
 
 // asServer returns the error of the API server for a failed test in a JSON patch.

@@ -6,18 +6,23 @@ package act
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"fmt"
+	"maps"
 	"slices"
+
+	batchv1 "k8s.io/api/batch/v1"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/labels"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/internal/revision/configcopy"
 	"github.com/countersign/countersign/internal/revision/imageref"
 	"github.com/countersign/countersign/internal/rollout/effect"
 	"github.com/countersign/countersign/internal/rollout/jobrun"
-	batchv1 "k8s.io/api/batch/v1"
-	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/labels"
+	"github.com/countersign/countersign/internal/workload/propagation"
 )
 
 // These are the defaults of the CRD schema, in seconds.
@@ -56,19 +61,21 @@ func (a *Actor) createJob(ctx context.Context, rel *v1alpha1.Release, c effect.C
 			return err
 		}
 	}
-	if err := a.Client.Create(ctx, job); err != nil {
-		return fmt.Errorf("create Job %s/%s: %w", job.Namespace, job.Name, err)
-	}
-	return nil
+	return a.createWithInheritedLabels(ctx, rel, job)
 }
 
 // createPinJob needs no second decision to start the Job, because it makes no difference how often that Job runs.
 //
 //guard:i21
 func (a *Actor) createPinJob(ctx context.Context, rel *v1alpha1.Release, c effect.CreatePinJob) error {
+	selectors, err := a.selectorsOf(ctx, rel.Namespace, &c.Original)
+	if err != nil {
+		return err
+	}
 	ours := map[string]string{v1alpha1.ReleaseLabel: rel.Name, v1alpha1.PinLabel: "true"}
 	selector := map[string]string{v1alpha1.JobLabel: c.Name}
-	podLabels := labels.Merge(ours, selector)
+	jobLabels := labels.Merge(propagation.Unselected(c.Original.Labels, selectors), ours)
+	podLabels := labels.Merge(jobLabels, selector)
 	podLabels[v1alpha1.RevisionLabel] = c.RevisionHash + v1alpha1.FirstPodSuffix
 	podLabels[istioInjects] = "false" // its network plugin would wait for a sidecar that the webhook removes
 
@@ -76,7 +83,7 @@ func (a *Actor) createPinJob(ctx context.Context, rel *v1alpha1.Release, c effec
 		ObjectMeta: metav1.ObjectMeta{
 			Namespace:       rel.Namespace,
 			Name:            c.Name,
-			Labels:          inheritedLabels(rel, nil, ours),
+			Labels:          jobLabels,
 			OwnerReferences: []metav1.OwnerReference{*metav1.NewControllerRef(rel, v1alpha1.GroupVersion.WithKind("Release"))},
 		},
 		Spec: batchv1.JobSpec{
@@ -86,10 +93,43 @@ func (a *Actor) createPinJob(ctx context.Context, rel *v1alpha1.Release, c effec
 			Template:       corev1.PodTemplateSpec{ObjectMeta: metav1.ObjectMeta{Labels: podLabels}, Spec: *c.Pod.DeepCopy()},
 		},
 	}
-	if err := a.Client.Create(ctx, job); err != nil {
-		return fmt.Errorf("create Job %s/%s: %w", job.Namespace, job.Name, err)
+	return a.createWithInheritedLabels(ctx, rel, job)
+}
+
+// createWithInheritedLabels creates a Job, and adds those labels of the Release for which admission does not change its spec.
+//
+//guard:i1
+func (a *Actor) createWithInheritedLabels(ctx context.Context, rel *v1alpha1.Release, job *batchv1.Job) error {
+	create := func(inherited propagation.Metadata, options ...client.CreateOption) (spec string, err error) {
+		sent := job.DeepCopy()
+		sent.Labels = labels.Merge(inherited.Labels, job.Labels)
+		if err := a.Client.Create(ctx, sent, options...); err != nil {
+			return "", fmt.Errorf("create Job %s/%s: %w", job.Namespace, job.Name, err)
+		}
+		encoded, err := json.Marshal(sent.Spec)
+		return string(encoded), err
 	}
-	return nil
+
+	inherited := propagation.Metadata{Labels: propagation.Filter(rel.Labels)}
+	maps.DeleteFunc(inherited.Labels, func(key, _ string) bool { return metav1.HasLabel(job.ObjectMeta, key) })
+	if len(inherited.Labels) > 0 {
+		withAll, err := create(inherited, client.DryRunAll, direct)
+		if err != nil {
+			return err
+		}
+		inherited, err = inherited.WithoutEffect(withAll, func(subset propagation.Metadata) (string, error) {
+			spec, err := create(subset, client.DryRunAll, direct)
+			if IsRefused(err) {
+				return "", nil
+			}
+			return spec, err
+		})
+		if err != nil {
+			return err
+		}
+	}
+	_, err := create(inherited)
+	return err
 }
 
 //guard:i20
@@ -134,7 +174,7 @@ func jobOf(rel *v1alpha1.Release, c effect.CreateJob) (*batchv1.Job, error) {
 	listApprovedKeys(&template)
 	return &batchv1.Job{
 		ObjectMeta: metav1.ObjectMeta{
-			Namespace: rel.Namespace, Name: c.Name, Labels: inheritedLabels(rel, template.Labels, ours),
+			Namespace: rel.Namespace, Name: c.Name, Labels: labels.Merge(propagation.Filter(template.Labels), ours),
 			Annotations:     map[string]string{v1alpha1.DigestAnnotation: c.Digest, v1alpha1.TargetsAnnotation: targets},
 			OwnerReferences: []metav1.OwnerReference{*metav1.NewControllerRef(rel, v1alpha1.GroupVersion.WithKind("Release"))},
 		},

@@ -6,15 +6,17 @@ package act_test
 import (
 	"testing"
 
+	batchv1 "k8s.io/api/batch/v1"
+	corev1 "k8s.io/api/core/v1"
+	policyv1 "k8s.io/api/policy/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime"
+
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/internal/rollout/effect"
 	"github.com/countersign/countersign/internal/rollout/jobrun"
 	"github.com/countersign/countersign/internal/rollout/world"
-	batchv1 "k8s.io/api/batch/v1"
-	corev1 "k8s.io/api/core/v1"
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/runtime"
 )
 
 func createJob() effect.CreateJob {
@@ -148,5 +150,55 @@ func TestStartJobResumesOnlyTheJobInTheStatus(t *testing.T) {
 	}
 	if c.must(release(), effect.StartJob{Name: "j", UID: "new"}); *get[batchv1.Job](c, "j").Spec.Suspend {
 		t.Error("the Job is still suspended")
+	}
+}
+
+func TestJobsOmitLabelsWithAnEffect(t *testing.T) {
+	check := createJob()
+	step := effect.CreateJob{Name: check.Name, Task: world.Task{Step: "migrate"}, Spec: check.Spec}
+	rel := release()
+	rel.Labels = withOptions().Labels
+	for _, action := range []effect.Action{check, step, effect.CreatePinJob{Name: check.Name, Pod: pinnedTemplate().Spec}} {
+		c := newCluster(t)
+		c.admitWith(injectOptions)
+		c.must(rel, action)
+		c.wantsAllButOptions(get[batchv1.Job](c, check.Name))
+	}
+}
+
+func TestAManualRunHasOnlyTheMetadataOfItsJobTemplate(t *testing.T) {
+	slot := v1alpha1.Slot{Kind: v1alpha1.CronJobKind, Workload: "report"}
+	rel := release()
+	rel.Labels = withOptions().Labels
+	c := newCluster(t)
+	c.must(rel, apply(slot, 0, withOptions()), effect.RunOnce{Seen: effect.SeenInstance{Slot: slot}, Job: "run"})
+	if job := get[batchv1.Job](c, "run"); len(job.Labels)+len(job.Spec.Template.Labels) > 0 || job.Annotations["options"] != "" {
+		t.Errorf("it is %+v", job)
+	}
+}
+
+func TestAPinPodInheritsLabelsWithoutBeingSelected(t *testing.T) {
+	selecting := func(key string) *metav1.LabelSelector {
+		return &metav1.LabelSelector{MatchLabels: map[string]string{key: "x"}}
+	}
+	svc := service("shop")
+	svc.Spec.Selector = selecting("service").MatchLabels
+	other := service("other")
+	other.Spec.Selector = map[string]string{"team": "x", "app": "other"}
+	budget := &policyv1.PodDisruptionBudget{ObjectMeta: svc.ObjectMeta, Spec: policyv1.PodDisruptionBudgetSpec{Selector: selecting("budget")}}
+	original := pinnedTemplate()
+	original.Labels = map[string]string{"team": "x", "app": "x", "service": "x", "budget": "x", "spread": "x", v1alpha1.ColorLabel: "blue"}
+	original.Spec.Affinity = &corev1.Affinity{PodAntiAffinity: &corev1.PodAntiAffinity{
+		RequiredDuringSchedulingIgnoredDuringExecution: []corev1.PodAffinityTerm{{LabelSelector: selecting("spread")}},
+	}}
+	c := newCluster(t, svc, other, budget)
+	c.must(release(), effect.CreatePinJob{Name: "pin", Original: original})
+	have := get[batchv1.Job](c, "pin").Spec.Template.Labels
+	for key, want := range map[string]string{
+		"team": "x", "app": "countersign", "service": "countersign", "budget": "countersign", "spread": "countersign", v1alpha1.ColorLabel: "",
+	} {
+		if have[key] != want {
+			t.Errorf("label %s is %q, want %q", key, have[key], want)
+		}
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"fmt"
 
 	corev1 "k8s.io/api/core/v1"
+	policyv1 "k8s.io/api/policy/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -21,6 +22,31 @@ import (
 //guard:i2
 func inheritedLabels(rel *v1alpha1.Release, original, ours map[string]string) map[string]string {
 	return labels.Merge(labels.Merge(propagation.Filter(rel.Labels), propagation.Filter(original)), ours)
+}
+
+// selectorsOf returns the selectors that can take a Pod with the labels of a template for one of the application: those of Services, of
+// PodDisruptionBudgets, and of the anti-affinity by which the running Pods would keep it off their nodes.
+func (a *Actor) selectorsOf(ctx context.Context, namespace string, template *corev1.PodTemplateSpec) ([]*metav1.LabelSelector, error) {
+	var services corev1.ServiceList
+	var budgets policyv1.PodDisruptionBudgetList
+	for _, list := range []client.ObjectList{&services, &budgets} {
+		if err := a.Client.List(ctx, list, client.InNamespace(namespace), client.UnsafeDisableDeepCopy); err != nil {
+			return nil, fmt.Errorf("list Services and PodDisruptionBudgets in namespace %s: %w", namespace, err)
+		}
+	}
+	var selectors []*metav1.LabelSelector
+	for i := range services.Items {
+		selectors = append(selectors, &metav1.LabelSelector{MatchLabels: services.Items[i].Spec.Selector})
+	}
+	for i := range budgets.Items {
+		selectors = append(selectors, budgets.Items[i].Spec.Selector)
+	}
+	if affinity := template.Spec.Affinity; affinity != nil && affinity.PodAntiAffinity != nil {
+		for _, term := range affinity.PodAntiAffinity.RequiredDuringSchedulingIgnoredDuringExecution {
+			selectors = append(selectors, term.LabelSelector)
+		}
+	}
+	return selectors, nil
 }
 
 // labelsOf returns the labels of a Service. The cache has only ours.

@@ -41,7 +41,7 @@ type round struct {
 	err     error
 	began   time.Time
 	isExtra bool
-	// allFail is true if each Pod of the active color has failed. isOutage is true if that also calls for extra rounds.
+	// allFail is true if each active Pod of the workload has failed. isOutage is true if that also calls for extra rounds.
 	allFail, isOutage bool
 	// missesPod is true if a Pod cannot be reached.
 	missesPod bool
@@ -53,8 +53,8 @@ type round struct {
 func (st *runState) newRound(run Run, errs []error, began time.Time, isExtra bool) round {
 	r := round{err: combineResults(run, errs, st.run.Targets), began: began, isExtra: isExtra}
 	r.missesPod = slices.ContainsFunc(errs, isUnreached)
-	asksActiveColor := run.Stage == v1alpha1.StageAfterSwitch && !run.Check.IsQuery() && run.Check.Worker == ""
-	r.allFail = asksActiveColor && isFailure(r.err) && !slices.ContainsFunc(errs, func(err error) bool { return !isFailure(err) })
+	asksActivePods := run.Stage == v1alpha1.StageAfterSwitch && !run.Check.IsQuery()
+	r.allFail = asksActivePods && isFailure(r.err) && !slices.ContainsFunc(errs, func(err error) bool { return !isFailure(err) })
 
 	wantsPatience := run.Check.PeriodSeconds > defaultPeriodSeconds || run.Check.FailureThreshold > defaultFailureThreshold
 	lacksAnswer := func(err error) bool { return faultOf(err) != world.WrongAnswer }
@@ -62,7 +62,8 @@ func (st *runState) newRound(run Run, errs []error, began time.Time, isExtra boo
 	return r
 }
 
-// needsExtraRound reports whether the last round was a total failure of the active revision alone. all are the runs of the Release.
+// needsExtraRound reports whether the last round was a total failure of the active revision alone. Only previous Pods of the
+// same workload can show that. all are the runs of the Release.
 //
 //guard:i11
 func (st *runState) needsExtraRound(all []*runState) bool {
@@ -74,7 +75,7 @@ func (st *runState) needsExtraRound(all []*runState) bool {
 		if other.result.State != v1alpha1.CheckPassed {
 			return false
 		}
-		previousPasses = true
+		previousPasses = previousPasses || other.run.Workload == st.run.Workload
 	}
 	return previousPasses && !st.outageBegan.IsZero()
 }

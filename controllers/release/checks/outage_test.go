@@ -72,3 +72,23 @@ func TestTotalFailureAsksThePreviousPodsAgain(t *testing.T) {
 		b.wants(running, v1alpha1.CheckFailed)
 	})
 }
+
+func TestExtraRoundsNeedPreviousPodsOfTheSameWorkload(t *testing.T) {
+	for workload, want := range map[string]time.Duration{"shop": 3 * time.Second, "mail": 10 * time.Second} {
+		inBubble(t, func(b *bench) {
+			active := run(since, "d2", "a")
+			active.Check.Worker = workload
+			active.Workload = workload
+			previous := run(effect.StagePrevious, "d1", "old")
+			previous.Workload = "shop"
+			b.prober.Sync(shop, []Run{active, previous})
+			b.after(time.Second)
+			b.setSick("a", true)
+			b.after(time.Minute)
+			got := b.prober.Results(shop)[0]
+			if took := got.At.Sub(b.begun) - 5*time.Second; took != want || !got.AllPodsFail {
+				b.Errorf("%s: after %s, want %s, the result became %+v", workload, took, want, got)
+			}
+		})
+	}
+}

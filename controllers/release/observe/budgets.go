@@ -17,14 +17,16 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/release/caches"
+	"github.com/countersign/countersign/internal/revision/resolved"
 	"github.com/countersign/countersign/internal/rollout/world"
 	"github.com/countersign/countersign/internal/workload/budget"
 )
 
 // maxSharedBudgets limits the writes of one decision. Kubernetes evicts no Pod that has more than one budget anyway.
-const maxSharedBudgets = 4
+const maxSharedBudgets = 32
 
-// findSharedBudgets finds the PodDisruptionBudgets that people wrote for the Pods of both colors.
+// findSharedBudgets finds the PodDisruptionBudgets that people wrote for a workload, and that would also count its idle color
+// or the Pods of steps.
 func (o *Observer) findSharedBudgets(ctx context.Context, w *world.World) error {
 	rel := &w.Release
 	byName := map[string]world.Budget{}
@@ -35,7 +37,7 @@ func (o *Observer) findSharedBudgets(ctx context.Context, w *world.World) error 
 		}
 		for i := range list.Items {
 			found := &list.Items[i]
-			if found.DeletionTimestamp != nil || !selectsBothColors(found, w) {
+			if found.DeletionTimestamp != nil || !selectsIdlePods(found, w) {
 				continue
 			}
 			byName[found.Name] = world.Budget{
@@ -51,11 +53,18 @@ func (o *Observer) findSharedBudgets(ctx context.Context, w *world.World) error 
 	return nil
 }
 
-// selectsBothColors reports whether the selector that people wrote matches the Pods of a color, and does not ask for that color.
-func selectsBothColors(found *policyv1.PodDisruptionBudget, w *world.World) bool {
+// selectsIdlePods reports whether the selector that people wrote matches the Pods of a color without asking for that color, or the
+// labels that a step can share with any Deployment.
+func selectsIdlePods(found *policyv1.PodDisruptionBudget, w *world.World) bool {
 	selector, err := metav1.LabelSelectorAsSelector(budget.WrittenSelector(found.Spec.Selector))
 	if err != nil {
 		return false
+	}
+	sharesLabelsWithStep := func(workload resolved.Workload) bool {
+		return workload.Kind == v1alpha1.Deployment && selector.Matches(labels.Set(workload.Template.Labels))
+	}
+	if len(w.Spec.Steps()) > 0 && slices.ContainsFunc(w.Spec.Workloads, sharesLabelsWithStep) {
+		return true
 	}
 	for _, deployment := range slices.Concat(w.Environment(v1alpha1.Blue), w.Environment(v1alpha1.Green)) {
 		color := deployment.Slot.Color

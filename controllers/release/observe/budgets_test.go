@@ -6,10 +6,11 @@ package observe_test
 import (
 	"testing"
 
-	"github.com/countersign/countersign/api/v1alpha1"
 	policyv1 "k8s.io/api/policy/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/intstr"
+
+	"github.com/countersign/countersign/api/v1alpha1"
 )
 
 func TestABudgetThatCountsBothColors(t *testing.T) {
@@ -41,5 +42,23 @@ func TestABudgetThatCountsBothColors(t *testing.T) {
 		if got != tc.want {
 			t.Errorf("%s: got %q, want %q", name, got, tc.want)
 		}
+	}
+}
+
+func TestTheBudgetOfAnInPlaceWorkloadWouldCountSteps(t *testing.T) {
+	rel := release()
+	rel.Spec.Services = nil
+	rel.Spec.Template.Labels = map[string]string{"app": "shop"}
+	budgetFor := func(app string) *policyv1.PodDisruptionBudget {
+		selector := &metav1.LabelSelector{MatchLabels: map[string]string{"app": app}}
+		return &policyv1.PodDisruptionBudget{ObjectMeta: meta(app), Spec: policyv1.PodDisruptionBudgetSpec{Selector: selector}}
+	}
+	r := newReader(t, budgetFor("shop"), budgetFor("db"))
+	if found := look(t, observer(r, r, nil, key), rel).SharedBudgets; len(found) > 0 {
+		t.Errorf("without steps, it finds %v", found)
+	}
+	rel.Spec.Steps = []v1alpha1.Step{{Name: "migrate", Args: []string{"migrate"}}}
+	if found := look(t, observer(r, r, nil, key), rel).SharedBudgets; len(found) != 1 || found[0].Name != "shop" {
+		t.Errorf("with a step, it finds %v", found)
 	}
 }

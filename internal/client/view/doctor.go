@@ -41,6 +41,8 @@ type Gate struct {
 	Unlabeled bool
 	// Releases are those of Namespace, or the one that the user named.
 	Releases []v1alpha1.Release
+	// Endpoints has an entry for each of the Releases.
+	Endpoints []Endpoints
 	// Others is nil if no policy covers Namespace.
 	Others *Others
 	// Records is the zero value if the user cannot see any.
@@ -118,6 +120,9 @@ func CheckupOf(g *Gate) (c Checkup) {
 	c.checkNamespaceLabel(g)
 	c.checkPodSecurity(g)
 	c.checkOtherWorkloads(g.Others)
+	for _, compared := range g.Endpoints {
+		c.checkEndpoints(g.Namespace, compared)
+	}
 	c.listWarnings(g.Releases)
 	c.checkRecordStore(g.Records)
 	c.checkLogin(g)

@@ -28,11 +28,18 @@ import (
 // Command is the command of each container.
 const Command = "/dev/null/countersign"
 
+// Pod pulls the tags of a Pod template.
+type Pod struct {
+	Spec corev1.PodSpec
+	// Original is that template.
+	Original *corev1.PodTemplateSpec
+}
+
 // Pods returns the Pods that together pull each tag of a spec once. A Pod pulls with the Secrets and on the nodes of the first
 // template that has its tags. Its containers have the names and the resources that they have in that template.
 //
 //guard:i21
-func Pods(spec resolved.Spec) (pods []corev1.PodSpec) {
+func Pods(spec resolved.Spec) (pods []Pod) {
 	var seen []string
 	for template := range spec.PodTemplates() {
 		var containers []corev1.Container
@@ -43,7 +50,7 @@ func Pods(spec resolved.Spec) (pods []corev1.PodSpec) {
 			}
 		}
 		if len(containers) > 0 {
-			pods = append(pods, podLike(&template.Spec, containers))
+			pods = append(pods, Pod{Spec: podLike(&template.Spec, containers), Original: template.DeepCopy()})
 		}
 	}
 	return pods

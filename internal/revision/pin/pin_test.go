@@ -31,7 +31,7 @@ func TestThePodHasNoPrivileges(t *testing.T) {
 	specOf := func(template corev1.PodTemplateSpec) resolved.Spec {
 		return resolved.From(&v1alpha1.Release{Spec: v1alpha1.ReleaseSpec{Template: template}}, resolved.Objects{})
 	}
-	pod := Pods(specOf(template))[0]
+	pod := Pods(specOf(template))[0].Spec
 	if problems := speccheck.InsecurePods(specOf(corev1.PodTemplateSpec{Spec: pod}), "baseline"); len(problems) > 0 {
 		t.Error(problems)
 	}
@@ -40,7 +40,7 @@ func TestThePodHasNoPrivileges(t *testing.T) {
 	}
 
 	template.Spec.SecurityContext.RunAsNonRoot = new(true)
-	pod = Pods(specOf(template))[0]
+	pod = Pods(specOf(template))[0].Spec
 	if problems := speccheck.InsecurePods(specOf(corev1.PodTemplateSpec{Spec: pod}), "restricted"); len(problems) > 0 {
 		t.Error(problems)
 	}

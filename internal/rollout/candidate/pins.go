@@ -209,8 +209,9 @@ func (c *State) readPins() (result pins) {
 	for _, pod := range pin.Pods(c.in.Spec) {
 		var write effect.CreatePinJob
 		var job *world.Job
-		for _, sized := range pin.Sizes(pod) {
+		for _, sized := range pin.Sizes(pod.Spec) {
 			write = c.newPinJob(sized)
+			write.Original = *pod.Original
 			job = c.in.JobNamed(write.Name)
 			result.jobNames = append(result.jobNames, write.Name)
 			if job == nil || !job.CannotCreatePod {
@@ -218,7 +219,7 @@ func (c *State) readPins() (result pins) {
 			}
 		}
 
-		images, failure := c.judgePinJob(job, pod)
+		images, failure := c.judgePinJob(job, pod.Spec)
 		if failure != "" {
 			result.failure = failure
 		} else if images == nil {

@@ -68,6 +68,8 @@ type CreatePinJob struct {
 	Name         string
 	RevisionHash string
 	Pod          corev1.PodSpec
+	// Original is the Pod template that has the tags. The Pod inherits its labels.
+	Original corev1.PodTemplateSpec
 }
 
 // StartJob resumes a suspended Job, but not another Job with the same name.

@@ -145,7 +145,8 @@ func (s *State) findFailure(previous previousHealth) (failure, previousHealth) {
 		previous.awaitsResults = previous.awaitsResults || s.awaitsFreshResultsOfPrevious() || s.awaitsStateOfNode()
 	}
 	found.isTotal = found.isTotal || slices.ContainsFunc(s.out.CheckRuns, func(run effect.CheckRun) bool {
-		return run.Check.Name == found.check && run.Result(s.in).AllPodsFail
+		testsEnvironment := world.TestedBy(run.Check, s.environment()).Exists
+		return run.Check.Name == found.check && testsEnvironment && run.Result(s.in).AllPodsFail
 	})
 	if s.activePodsAnswer() {
 		previous.isOnlyUnreachable = false // the operator's network works, so the fault is in the previous revision

@@ -198,7 +198,8 @@ func (s *State) checksForPrevious(environment world.Environment) []effect.CheckR
 const noFaults world.CheckFault = 0
 
 func (s *State) runOnPrevious(check v1alpha1.Check, ignored world.CheckFault) effect.CheckRun {
-	return effect.CheckRun{Stage: effect.StagePrevious, Digest: s.Previous.Digest, Check: check, IgnoredFaults: ignored}
+	workload := world.TestedBy(check, s.in.Environment(s.Previous.Color)).Slot.Workload
+	return effect.CheckRun{Stage: effect.StagePrevious, Digest: s.Previous.Digest, Check: check, Workload: workload, IgnoredFaults: ignored}
 }
 
 // allActivePodsFail reports whether no active Pod serves, and some have crashed or fail a probe.

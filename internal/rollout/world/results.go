@@ -46,7 +46,7 @@ type CheckResult struct {
 	At      time.Time
 	// Failures is the number of failed rounds since the last successful one, at most failureThreshold.
 	Failures int32
-	// AllPodsFail is true if an afterSwitch check has failed, and no Pod of the color passed its last round.
+	// AllPodsFail is true if an afterSwitch check has failed, and no Pod of its workload passed its last round.
 	AllPodsFail bool
 	// Unreachable is Refused or NoAnswer if that is the reason of the state, and 0 otherwise.
 	Unreachable CheckFault

@@ -4,6 +4,10 @@
 // Package propagation says which labels and annotations the objects of the operator take from those of a team. Policies of the cluster often
 // require them, and tools for costs and alerts select by them. So the operator takes all of them, except the marks by which
 // tools own, prune, scale or restart an object.
+//
+// A Pod inherits only from its Pod template, which is part of the revision. Admission controllers act on a Pod's labels, and the downward
+// API exposes them, so the labels of a Release or a Deployment never reach a Pod. A Pod that runs none of the template's code gets
+// its labels through Unselected.
 package propagation
 
 import (

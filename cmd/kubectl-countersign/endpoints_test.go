@@ -1,0 +1,100 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package main
+
+import (
+	"context"
+	"errors"
+	"testing"
+
+	corev1 "k8s.io/api/core/v1"
+	discoveryv1 "k8s.io/api/discovery/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+)
+
+// servedWorker is a Release whose Service has one endpoint, a Pod with promoted content.
+type servedWorker struct {
+	rel   v1alpha1.Release
+	svc   corev1.Service
+	pod   corev1.Pod
+	slice discoveryv1.EndpointSlice
+}
+
+func newServedWorker() *servedWorker {
+	named := func(name string, labels map[string]string) metav1.ObjectMeta {
+		return metav1.ObjectMeta{Namespace: "shop", Name: name, Labels: labels}
+	}
+	slot := v1alpha1.Slot{Kind: v1alpha1.Deployment, Workload: "api"}
+	w := &servedWorker{}
+	w.rel.ObjectMeta = named("shop", nil)
+	w.rel.Status.Active = &v1alpha1.ActiveStatus{}
+	w.rel.Status.Active.Services = v1alpha1.Routed([]v1alpha1.ServiceRef{{Name: "api"}})
+	w.rel.Status.Active.Services[0].Backend = slot.Backend()
+	w.rel.Status.PodContent = []v1alpha1.PodContent{{Workload: "api", Hash: "a", State: v1alpha1.ContentPromoted}}
+	w.svc.ObjectMeta = named("api", map[string]string{v1alpha1.ReleaseLabel: "shop", v1alpha1.RoleLabel: v1alpha1.RoleActive})
+	w.svc.Spec.Selector = slot.Labels("shop")
+	w.pod.ObjectMeta = named("api-1", slot.Labels("shop"))
+	w.pod.Labels[v1alpha1.ContentLabel] = "a"
+	w.pod.Status.PodIPs = []corev1.PodIP{{IP: "10.0.0.1"}}
+	w.slice.ObjectMeta = named("api-x", map[string]string{discoveryv1.LabelServiceName: "api"})
+	w.slice.Endpoints = []discoveryv1.Endpoint{{Addresses: []string{"10.0.0.1"}, TargetRef: &corev1.ObjectReference{Name: "api-1"}}}
+	return w
+}
+
+func (w *servedWorker) sit(t *testing.T) *terminal {
+	return sit(t, append(gate(t), &w.rel, &w.svc, &w.pod, &w.slice))
+}
+
+func (w *servedWorker) revoke() { w.rel.Status.PodContent[0].State = v1alpha1.ContentRevoked }
+
+func TestDoctorVerifiesEndpoints(t *testing.T) {
+	const intact = "no unapproved endpoint in 1 Service"
+	for name, tc := range map[string]struct {
+		change func(*servedWorker)
+		passes bool
+		want   string
+	}{
+		"promoted content":         {func(*servedWorker) {}, true, intact},
+		"vetoed content":           {(*servedWorker).revoke, false, "Pod api-1, whose content is neither promoted nor approved"},
+		"a Pod without the labels": {func(w *servedWorker) { w.pod.Labels = nil }, false, "has endpoint 10.0.0.1"},
+		"a forged targetRef":       {func(w *servedWorker) { w.slice.Endpoints[0].Addresses[0] = "10.6.6.6" }, false, "has endpoint 10.6.6.6"},
+		"a status that is older than the Service": {func(w *servedWorker) {
+			w.revoke()
+			w.svc.Annotations = map[string]string{v1alpha1.EpochAnnotation: "1"}
+		}, true, "the status does not show"},
+		"a vetoed Pod that has failed": {func(w *servedWorker) {
+			w.revoke()
+			w.pod.Status.Phase = corev1.PodFailed
+			w.slice.Endpoints[0].Conditions = discoveryv1.EndpointConditions{Ready: new(false), Serving: new(false)}
+		}, true, intact},
+		"an adopted Pod": {func(w *servedWorker) {
+			w.rel.Status.Active = nil
+			w.pod.Labels = nil
+		}, true, intact},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newServedWorker()
+			tc.change(w)
+			w.sit(t).wants(t, nil, "doctor", tc.passes, tc.want)
+		})
+	}
+}
+
+func TestDoctorWithoutPermissionToListEndpointSlices(t *testing.T) {
+	s := newServedWorker().sit(t)
+	s.client = interceptor.NewClient(s.client, interceptor.Funcs{
+		List: func(ctx context.Context, c client.WithWatch, list client.ObjectList, options ...client.ListOption) error {
+			if _, isDenied := list.(*discoveryv1.EndpointSliceList); isDenied {
+				return apierrors.NewForbidden(discoveryv1.Resource("endpointslices"), "", errors.New("RBAC"))
+			}
+			return c.List(ctx, list, options...)
+		},
+	})
+	s.wants(t, nil, "doctor", true, "You are not allowed to list its Services, Pods or EndpointSlices")
+}

@@ -1,0 +1,120 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package act_test
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"testing"
+
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/rollout/effect"
+)
+
+// unapprovedEndpoint has the live objects for a decision to terminate a Pod. A finalizer keeps that Pod.
+type unapprovedEndpoint struct {
+	rel *v1alpha1.Release
+	svc *corev1.Service
+	pod *corev1.Pod
+	set *appsv1.ReplicaSet
+	// unreadable is the name of an object whose live read fails.
+	unreadable string
+	// grace is the grace period of the last deletion.
+	grace *int64
+}
+
+func newUnapprovedEndpoint() *unapprovedEndpoint {
+	e := &unapprovedEndpoint{rel: release()}
+	e.svc, _ = routed("web")
+	e.set = &appsv1.ReplicaSet{ObjectMeta: metav1.ObjectMeta{Namespace: "prod", Name: "set", UID: "s"}}
+	e.pod = &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: "prod", Name: "pod", UID: "p", Finalizers: []string{"example.com/keep"}}}
+	e.pod.Labels = map[string]string{
+		v1alpha1.ContentLabel: "a", v1alpha1.ColorLabel: "blue", v1alpha1.RoutableLabel: "true", v1alpha1.PartLabel: "api",
+	}
+	return e
+}
+
+// terminate gives the Actor a cache that fails each read, so all confirmations have to be live.
+func (e *unapprovedEndpoint) terminate(t *testing.T) (*cluster, error) {
+	c := newCluster(t, e.rel, e.svc, e.pod, e.set)
+	c.actor.Client = interceptor.NewClient(c.WithWatch, interceptor.Funcs{
+		Get: func(context.Context, client.WithWatch, client.ObjectKey, client.Object, ...client.GetOption) error {
+			return errors.New("it read the cache")
+		},
+		Delete: func(ctx context.Context, w client.WithWatch, o client.Object, opts ...client.DeleteOption) error {
+			e.grace = (&client.DeleteOptions{}).ApplyOptions(opts).GracePeriodSeconds
+			return w.Delete(ctx, o, opts...)
+		},
+	})
+	c.actor.Live = interceptor.NewClient(c.WithWatch, interceptor.Funcs{
+		Get: func(ctx context.Context, w client.WithWatch, key client.ObjectKey, o client.Object, _ ...client.GetOption) error {
+			if key.Name == e.unreadable {
+				return apierrors.NewTimeoutError("no response", 1)
+			}
+			return w.Get(ctx, key, o)
+		},
+	})
+	decided := release()
+	decided.Status.Epoch = 3
+	return c, c.carry(decided, effect.TerminatePod{
+		Name: "pod", UID: "p", ContentHash: "a", GraceSeconds: 30, Services: []string{"deleted", "web"},
+		ReplicaSet: effect.Ref{Kind: effect.ReplicaSet, Name: "set", UID: "s"},
+	})
+}
+
+func TestTerminatePod(t *testing.T) {
+	for own, want := range map[int64]int64{86400: 30, 5: 5} {
+		e := newUnapprovedEndpoint()
+		e.pod.Spec.TerminationGracePeriodSeconds = &own
+		c, err := e.terminate(t)
+		if err != nil || !slices.Equal(c.writes, []string{"delete set", "delete pod", "patch pod"}) {
+			t.Fatalf("it wrote %v, and returned %v", c.writes, err)
+		}
+		if pod := get[corev1.Pod](c, "pod"); len(pod.Labels) != 1 || *e.grace != want {
+			t.Errorf("the Pod has the labels %v and %d seconds, want %d", pod.Labels, *e.grace, want)
+		}
+	}
+}
+
+func TestTerminatePodKeepsANewReplicaSet(t *testing.T) {
+	e := newUnapprovedEndpoint()
+	e.set.UID = "new"
+	c, err := e.terminate(t)
+	if err != nil || get[corev1.Pod](c, "pod").DeletionTimestamp == nil {
+		t.Errorf("the Pod keeps running: %v", err)
+	}
+	get[appsv1.ReplicaSet](c, "set")
+}
+
+func TestTerminatePodConfirmsWithLiveReads(t *testing.T) {
+	for name, tc := range map[string]struct {
+		change func(*unapprovedEndpoint)
+		want   func(error) bool
+	}{
+		"no Pod":             {func(e *unapprovedEndpoint) { e.pod.Name = "other" }, func(err error) bool { return err == nil }},
+		"another Pod":        {func(e *unapprovedEndpoint) { e.pod.UID = "new" }, apierrors.IsConflict},
+		"other content":      {func(e *unapprovedEndpoint) { e.pod.Labels[v1alpha1.ContentLabel] = "b" }, apierrors.IsConflict},
+		"no Release":         {func(e *unapprovedEndpoint) { e.rel.Name = "other" }, apierrors.IsNotFound},
+		"another Release":    {func(e *unapprovedEndpoint) { e.rel.UID = "new" }, apierrors.IsConflict},
+		"a newer status":     {func(e *unapprovedEndpoint) { e.rel.Status.Writes++ }, apierrors.IsConflict},
+		"a newer switch":     {func(e *unapprovedEndpoint) { e.svc.Annotations[v1alpha1.EpochAnnotation] = "4" }, apierrors.IsConflict},
+		"unreadable Pod":     {func(e *unapprovedEndpoint) { e.unreadable = "pod" }, apierrors.IsTimeout},
+		"unreadable Release": {func(e *unapprovedEndpoint) { e.unreadable = "shop" }, apierrors.IsTimeout},
+		"unreadable Service": {func(e *unapprovedEndpoint) { e.unreadable = "web" }, apierrors.IsTimeout},
+	} {
+		e := newUnapprovedEndpoint()
+		tc.change(e)
+		if c, err := e.terminate(t); !tc.want(err) || len(c.writes) > 0 {
+			t.Errorf("%s: it wrote %v, and returned %v", name, c.writes, err)
+		}
+	}
+}

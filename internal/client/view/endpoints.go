@@ -1,0 +1,47 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package view
+
+import (
+	"github.com/countersign/countersign/internal/text/wording"
+	"github.com/countersign/countersign/internal/workload/endpoints"
+)
+
+// GuardEndpoints is what runs behind the Services of a Release.
+const GuardEndpoints = "endpoints"
+
+// Endpoints is the result of comparing the endpoints of a Release's Services with its status.
+type Endpoints struct {
+	Release string
+	// Services is the number of compared Services.
+	Services int
+	Findings []endpoints.Finding
+	Foreign  []ForeignEndpoint
+	// Unread says why the comparison is incomplete, or is empty.
+	Unread string
+}
+
+// ForeignEndpoint is an address behind a routed Service that belongs to no Pod with the Release's routing labels.
+type ForeignEndpoint struct{ Service, Slice, Address string }
+
+func (c *Checkup) checkEndpoints(namespace string, e Endpoints) {
+	for _, finding := range e.Findings {
+		state := StateBroken
+		if finding.IsUncertain {
+			state = StateUnknown
+		}
+		c.addFinding(GuardEndpoints, state, "Release %s: %s. Inspect it: kubectl describe pod %s -n %s",
+			e.Release, finding, finding.Pod.Name, namespace)
+	}
+	for _, foreign := range e.Foreign {
+		c.addFinding(GuardEndpoints, StateBroken, "Release %s: Service %s has endpoint %s, which is not a Pod of the Release. "+
+			"Inspect it: kubectl describe endpointslice %s -n %s", e.Release, foreign.Service, foreign.Address, foreign.Slice, namespace)
+	}
+	switch {
+	case e.Unread != "":
+		c.addFinding(GuardEndpoints, StateUnknown, "Release %s: %s", e.Release, e.Unread)
+	case e.Services > 0 && len(e.Findings)+len(e.Foreign) == 0:
+		c.addFinding(GuardEndpoints, StateIntact, "Release %s: no unapproved endpoint in %s", e.Release, wording.Plural(e.Services, "Service"))
+	}
+}
