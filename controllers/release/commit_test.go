@@ -8,6 +8,7 @@ import (
 	"errors"
 	"net/http"
 	"reflect"
+	"strings"
 	"testing"
 	"time"
 
@@ -33,7 +34,8 @@ import (
 // from user, whose permission comes from RBAC.
 func approvedByRBAC(t *testing.T, user string, changes ...func(*world.World)) *world.World {
 	t.Helper()
-	template := corev1.PodTemplateSpec{Spec: corev1.PodSpec{Containers: []corev1.Container{{Name: "app", Image: "v1"}}}}
+	image := "v1@sha256:" + strings.Repeat("1", 64)
+	template := corev1.PodTemplateSpec{Spec: corev1.PodSpec{Containers: []corev1.Container{{Name: "app", Image: image}}}}
 	ready := world.Endpoints{Blue: 1}
 	s := &world.World{
 		Now: time.Unix(1e9, 0),
@@ -56,7 +58,7 @@ func approvedByRBAC(t *testing.T, user string, changes ...func(*world.World)) *w
 				Slot:   v1alpha1.Slot{Kind: v1alpha1.Deployment, Workload: "shop", Color: v1alpha1.Blue},
 				Exists: true, Name: "shop-blue", ResourceVersion: "1", RevisionHash: "r1", Template: template, TemplateHash: "h1",
 				Replicas: 1, StatusIsCurrent: true, Total: 1, Updated: 1, Ready: 1, Available: 1,
-				Pods: []world.Pod{{Name: "shop-blue-0", RevisionHash: "r1", Ready: true, Images: map[string]string{"app": "v1"}}},
+				Pods: []world.Pod{{Name: "shop-blue-0", RevisionHash: "r1", Ready: true, Images: map[string]string{"app": image}}},
 			}},
 		},
 		Routing: world.Routing{

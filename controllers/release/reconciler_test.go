@@ -14,12 +14,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/audit"
-	"github.com/countersign/countersign/controllers/release"
-	"github.com/countersign/countersign/internal/approval/receipt"
-	"github.com/countersign/countersign/internal/rollout/effect"
-	"github.com/countersign/countersign/internal/rollout/world"
 	"github.com/go-logr/logr/funcr"
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
@@ -35,6 +29,13 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 	"sigs.k8s.io/controller-runtime/pkg/log"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/audit"
+	"github.com/countersign/countersign/controllers/release"
+	"github.com/countersign/countersign/internal/approval/receipt"
+	"github.com/countersign/countersign/internal/rollout/effect"
+	"github.com/countersign/countersign/internal/rollout/world"
 )
 
 // rig is a Reconciler with a fake API server. It tests the order of steps, and errors. The
@@ -367,6 +368,9 @@ func inFlight() []client.Object {
 		Epoch: 1, Reason: v1alpha1.SwitchPromote, StartTime: metav1.NewMicroTime(time.Unix(0, 0)),
 		To: v1alpha1.RevisionStatus{Color: v1alpha1.Blue, Digest: "sha256:x", Services: v1alpha1.Routed(rel.Spec.Services)},
 	}}
+	for i := range rel.Status.Switch.To.Services {
+		rel.Status.Switch.To.Services[i].Backend = v1alpha1.Backend{Workload: "shop", Strategy: v1alpha1.BlueGreen}
+	}
 	shop := all[1].(*corev1.Service)
 	shop.Labels = map[string]string{v1alpha1.ReleaseLabel: "shop"}
 	admin := shop.DeepCopy()

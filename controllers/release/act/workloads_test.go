@@ -181,7 +181,7 @@ func TestErrors(t *testing.T) {
 		"patch Service prod/shop: ":             effect.ShiftTraffic{Epoch: 1, To: v1alpha1.Blue, Slots: allTo(blueSlot), Services: writes("shop")},
 		"patch Service prod/shop: no":           effect.Fence{Epoch: 1, Services: []world.Seen{seen("shop")}},
 		"patch Service prod/shop: no answer":    effect.OrphanService{Seen: seen("shop")},
-		"patch Deployment prod/shop-blue: no a": effect.Restart{Slot: blueSlot, Mark: 1},
+		"patch Deployment prod/shop-blue: no a": effect.Restart{Slot: blueSlot, Generation: 1, Mark: 1},
 		"patch Deployment prod/shop-blue: no":   effect.Orphan{Ref: effect.Ref{Kind: effect.Deployment, Name: "shop-blue"}},
 		"prod/p: no answer":                     effect.Delete{Ref: effect.Ref{Kind: effect.Service, Name: "p"}},
 		"patch Release prod/shop":               effect.AddFinalizer{},
@@ -189,7 +189,7 @@ func TestErrors(t *testing.T) {
 		t.Run(want, func(t *testing.T) {
 			rel := release()
 			c := newCluster(t, rel, service("shop"))
-			c.must(rel, effect.ApplyDeployment{Slot: blueSlot, RevisionHash: "r1", Replicas: 3, Template: release().Spec.Template})
+			standing(c, 1)
 			c.refuse, c.writes = broken, nil
 			err := c.carry(rel, action, effect.Fence{Epoch: 9, Services: []world.Seen{seen("shop")}})
 			if !errors.Is(err, broken) || !strings.Contains(err.Error(), want) {

@@ -56,20 +56,20 @@ func replicaSet(image string, replicas int32, owner *appsv1.Deployment) *appsv1.
 func TestWorkloadRef(t *testing.T) {
 	t.Run("the Deployment gives its template, and its replicas unless the Release has its own", func(t *testing.T) {
 		r, rel := newReader(t, referenced("v1", nil)), referencing()
-		if s := look(t, observer(r, r, nil, key), rel); s.Replicas() != 4 || s.Spec.BlueGreenTemplate().Spec.Containers[0].Image != "v1" || len(s.SpecProblems) > 0 {
+		if s := look(t, observer(r, r, nil, key), rel); s.Replicas("shop") != 4 || s.Spec.Workload("shop").Template.Spec.Containers[0].Image != "v1" || len(s.SpecProblems) > 0 {
 			t.Errorf("the spec is %+v, with problems %q", s.Spec, s.SpecProblems)
 		}
 		rel.Spec.Replicas = new(int32(2))
-		if s := look(t, observer(r, r, nil, key), rel); s.Replicas() != 2 {
-			t.Errorf("it has %d replicas, want those of the Release", s.Replicas())
+		if s := look(t, observer(r, r, nil, key), rel); s.Replicas("shop") != 2 {
+			t.Errorf("it has %d replicas, want those of the Release", s.Replicas("shop"))
 		}
 	})
 	t.Run("the active color keeps its size while the Deployment is missing", func(t *testing.T) {
 		blue := &appsv1.Deployment{ObjectMeta: meta("shop-blue"), Spec: appsv1.DeploymentSpec{Replicas: new(int32(7))}}
 		r, rel := newReader(t, blue, service("shop", nil)), referencing()
 		rel.Status.Active = &v1alpha1.ActiveStatus{RevisionStatus: v1alpha1.RevisionStatus{Color: v1alpha1.Blue}}
-		if s := look(t, observer(r, r, nil, key), rel); s.Replicas() != 7 || len(s.SpecProblems) != 1 || !strings.Contains(s.SpecProblems[0], "does not exist") {
-			t.Errorf("it has %d replicas, and says %q", s.Replicas(), s.SpecProblems)
+		if s := look(t, observer(r, r, nil, key), rel); s.Replicas("shop") != 7 || len(s.SpecProblems) != 1 || !strings.Contains(s.SpecProblems[0], "does not exist") {
+			t.Errorf("it has %d replicas, and says %q", s.Replicas("shop"), s.SpecProblems)
 		}
 	})
 	t.Run("sec/132 a Deployment of another Release is no source", func(t *testing.T) {

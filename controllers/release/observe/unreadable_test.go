@@ -39,8 +39,8 @@ func TestUnreadableObjects(t *testing.T) {
 	} {
 		t.Run(name+" in the Deployment of a workloadRef", func(t *testing.T) {
 			r := newReader(t, &appsv1.Deployment{ObjectMeta: meta("old"), Spec: appsv1.DeploymentSpec{Template: template}})
-			if s := look(t, observer(r, r, &observe.Memory{}, key), referencing()); len(s.SpecProblems) != 1 || len(s.Spec.BlueGreenTemplate().Spec.Containers) > 0 {
-				t.Errorf("it keeps %d containers, and says %q", len(s.Spec.BlueGreenTemplate().Spec.Containers), s.SpecProblems)
+			if s := look(t, observer(r, r, &observe.Memory{}, key), referencing()); len(s.SpecProblems) != 1 || len(s.Spec.Workload("shop").Template.Spec.Containers) > 0 {
+				t.Errorf("it keeps %d containers, and says %q", len(s.Spec.Workload("shop").Template.Spec.Containers), s.SpecProblems)
 			}
 		})
 	}
