@@ -24,10 +24,12 @@ import (
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/internal/approval"
 	"github.com/countersign/countersign/internal/revision"
+	"github.com/countersign/countersign/internal/revision/configcopy"
 	"github.com/countersign/countersign/internal/revision/resolved"
 	"github.com/countersign/countersign/internal/rollout"
 	"github.com/countersign/countersign/internal/rollout/effect"
 	"github.com/countersign/countersign/internal/rollout/world"
+	"github.com/countersign/countersign/internal/workload/servicespec"
 )
 
 // approvedByRBAC returns a Release whose first candidate can be promoted. The only approval is
@@ -52,6 +54,7 @@ func approvedByRBAC(t *testing.T, user string, changes ...func(*world.World)) *w
 		Permission: world.Permission{
 			Policies: []approval.Policy{{Name: "p", ValidFor: time.Hour, Rules: []approval.Rule{{Name: "owner", RequiredApprovals: 1, RBAC: true}}}},
 			Authors:  world.Authors{Names: []string{"dev"}, Known: true},
+			Changes:  map[v1alpha1.ConfigRef][]configcopy.Change{{Kind: servicespec.Kind, Name: "shop"}: {{Authors: []string{"dev"}}}},
 		},
 		Workloads: world.Workloads{
 			Instances: []world.Instance{{
@@ -133,7 +136,7 @@ func TestRBACIsAskedBeforeAPromotion(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			s := approvedByRBAC(t, tc.user)
 			if !rollout.Decide(*s).Promotes() {
-				t.Fatal("it lacks something else than an answer")
+				t.Fatalf("it lacks something else than an answer: %+v", rollout.Decide(*s).Status.Conditions)
 			}
 			decision, err := decide(t.Context(), tc.access, s)
 			if (err != nil) != tc.unasked {

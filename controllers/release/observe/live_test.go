@@ -120,7 +120,7 @@ func (p *paged) List(_ context.Context, l client.ObjectList, opts ...client.List
 func TestManyPods(t *testing.T) {
 	t.Run("sec/219", func(t *testing.T) {
 		live := &paged{pages: [][]corev1.Pod{{*pod("a", "blue", true), *pod("b", "green", true)}, {*pod("c", "blue", true)}}}
-		s := world.World{Release: *release()}
+		s := see(t)
 		if err := observe.RereadPods(t.Context(), live, &s); err != nil || len(blueOf(s).Pods) != 2 || len(greenOf(s).Pods) != 1 || live.limit != 50 {
 			t.Errorf("it sees %+v and %+v, %d at a time, %v", blueOf(s).Pods, greenOf(s).Pods, live.limit, err)
 		}

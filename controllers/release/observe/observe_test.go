@@ -573,7 +573,7 @@ func TestOrphanedServices(t *testing.T) {
 
 func TestErrors(t *testing.T) {
 	for kind, want := range map[string]string{
-		"ApprovalPolicy": "list ApprovalPolicies", "Pod": "list Pods of Release prod/shop", "Deployment": "get Deployment prod/shop-",
+		"ApprovalPolicy": "list ApprovalPolicies", "Pod": "list Pods of Release prod/shop", "Deployment": "DeploymentList of Release prod/shop",
 		"Service": "get Service prod/shop", "PodDisruptionBudget": "list PodDisruptionBudgets in namespace prod", "EndpointSlice": "list EndpointSlices of Service prod/shop",
 	} {
 		t.Run(kind, func(t *testing.T) {

@@ -90,7 +90,8 @@ func (s *Session) ownServices(ctx context.Context, release string) (services []e
 func (s *Session) routablePods(ctx context.Context, release string) (pods []endpoints.Pod, addresses sets.Set[string], err error) {
 	addresses = sets.New[string]()
 	owned := client.MatchingLabels{v1alpha1.ReleaseLabel: release}
-	for pod, err := range paging.List[*corev1.Pod](ctx, s.Client, &corev1.PodList{}, endpointLimits, client.InNamespace(s.Namespace), owned) {
+	inNamespace := client.InNamespace(s.Namespace)
+	for pod, err := range paging.List[*corev1.Pod](ctx, s.Client, &corev1.PodList{}, endpointLimits, inNamespace, owned) {
 		if err != nil {
 			return nil, nil, err
 		}

@@ -42,6 +42,7 @@ func (c *Checkup) checkEndpoints(namespace string, e Endpoints) {
 	case e.Unread != "":
 		c.addFinding(GuardEndpoints, StateUnknown, "Release %s: %s", e.Release, e.Unread)
 	case e.Services > 0 && len(e.Findings)+len(e.Foreign) == 0:
-		c.addFinding(GuardEndpoints, StateIntact, "Release %s: no unapproved endpoint in %s", e.Release, wording.Plural(e.Services, "Service"))
+		c.addFinding(GuardEndpoints, StateIntact, "Release %s: no unapproved endpoint in %s",
+			e.Release, wording.Plural(e.Services, "Service"))
 	}
 }

@@ -1,7 +1,7 @@
 // Copyright The Countersign Authors.
 // SPDX-License-Identifier: Apache-2.0
 
-// Package propagation says which labels and annotations the objects of the operator take from those of a team. Policies of the cluster often
+// Package propagation says which labels and annotations the operator's objects take from those of a team. Cluster policies often
 // require them, and tools for costs and alerts select by them. So the operator takes all of them, except the marks by which
 // tools own, prune, scale or restart an object.
 //
