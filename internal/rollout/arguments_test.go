@@ -111,7 +111,7 @@ func callsOfStages(t *testing.T, file string) (calls []string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	stages := []string{"traffic", "serving", "candidate", "gate", "retention", "status"}
+	stages := []string{"traffic", "serving", "candidate", "gate", "verification", "retention", "status"}
 	for node := range ast.Preorder(tree) {
 		call, _ := node.(*ast.CallExpr)
 		if call == nil {

@@ -435,9 +435,13 @@ func (w *model) observe() world.World {
 	for _, name := range slices.Sorted(maps.Keys(w.jobs)) {
 		s.Jobs = append(s.Jobs, *w.jobs[name])
 	}
+	digests := w.rel.Status.Digests()
+	if previous := s.PreviousOfDeletedRelease(); previous != nil {
+		digests = append(digests, previous.Digest)
+	}
 	for _, name := range slices.Sorted(maps.Keys(w.records)) {
 		read := *w.records[name]
-		if !slices.ContainsFunc(w.rel.Status.Digests(), func(digest string) bool { return name == revision.ObjectName("shop", digest) }) {
+		if !slices.ContainsFunc(digests, func(digest string) bool { return name == revision.ObjectName("shop", digest) }) {
 			read.Stored, read.Invalid = nil, false
 		}
 		s.Revisions = append(s.Revisions, read)

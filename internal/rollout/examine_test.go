@@ -46,7 +46,9 @@ func (w *model) examine(s world.World, d effect.Decision) {
 	if problem := schemaProblem(d.Status); problem != "" { // Not sampled: the scenarios with oversized input rely on it.
 		w.t.Errorf("the status is not valid: %s", problem)
 	}
-	lint(w.t, d)
+	if isReturning := s.Restore != nil && w.left.Digest != "" && d.Status.Phase == ""; !isReturning { // It has no status yet.
+		lint(w.t, d)
+	}
 }
 
 // isSampled selects the same decisions in every run. Most scenarios share their setup, so the test name shifts the sample.
@@ -181,6 +183,11 @@ func (w *model) mayShift(s world.World, d effect.Decision, a effect.ShiftTraffic
 	}
 	had := s.Release.Status.Switch
 	begins := had == nil || had.To.Digest != sw.To.Digest || !had.StartTime.Equal(&sw.StartTime) || had.Reason != sw.Reason
+	returns := sw.Reason == v1alpha1.SwitchRestore && w.promoted[w.left.Digest] && sw.To.TemplateHash == w.left.TemplateHash
+	if returns {
+		w.promoted[sw.To.Digest] = true
+		w.offered[sw.To.Digest] = w.offered[w.left.Digest]
+	}
 	if begins && !sw.Reason.Promotes() && !w.promoted[sw.To.Digest] && !w.isCopy(sw) {
 		w.t.Errorf("I1: %s goes to %s, which was never promoted", spell(a), sw.To.Digest)
 	}

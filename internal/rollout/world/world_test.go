@@ -146,7 +146,7 @@ func TestCompleteDeployment(t *testing.T) {
 
 func TestUninstalledApplication(t *testing.T) {
 	ask := func(p *Case, _ *none) any { return p.IsUninstalled() }
-	tables.Answer(t, func(p *Case) { p.Source.Gone = true }, ask, []Row{
+	tables.Answer(t, All(Referencing, func(p *Case) { p.Source = world.Source{Gone: true} }), ask, []Row{
 		{"the Deployment and the Service are gone", ServiceGone, "true"},
 		{"the Service remains", AsIs, "false"},
 		{"another Service still selects a color", func(p *Case) { p.OrphanedServices, p.Services = p.Services, nil }, "false"},

@@ -1,0 +1,45 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package retention
+
+import (
+	"testing"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/rollout/world"
+	"github.com/countersign/countersign/internal/workload/application"
+	"github.com/countersign/countersign/internal/workload/pruning"
+)
+
+import . "github.com/countersign/countersign/internal/rollout/internal/stagetest"
+
+func TestWhenAnUninstallHasEndedTheApplication(t *testing.T) {
+	markedFor := func(tool application.Tool) func(*Case) {
+		return func(p *Case) { p.Services[1].Marks = pruning.Marks{Tool: tool, Added: []string{"mark"}} }
+	}
+	// Flux has deleted the source and Service shop. The marks have kept Service admin.
+	uninstalled := All(Referencing, ActiveStored, WithAdminService, ServiceGone, ReleaseDeleted, markedFor(application.Flux), func(p *Case) {
+		p.Source = world.Source{Gone: true}
+		p.Release.Spec.Services = ServiceRefs("shop", "admin")
+		p.Status.Active.PortHashes = map[string]string{"shop": "p", "admin": "p"}
+	})
+	leftOver := func(p *Case) { p.Release.Spec.Services = ServiceRefs("shop") }
+	shopExists := func(p *Case) { p.Services[0] = BlueService("shop") }
+	shopIsUnrouted := func(p *Case) { p.Status.Active.Services = Routed("admin") }
+
+	ask := func(p *Case, s *State) any { return s.isLeftByItsTool(p.Service("admin")) }
+	tables.Answer(t, uninstalled, ask, []Row{
+		{"only a marked Service remains", AsIs, "true"},
+		{"Helm does not know a Service that a rollback has left", All(markedFor(application.Helm), leftOver), "true"},
+		{"Helm would have deleted a listed Service", markedFor(application.Helm), "false"},
+		{"the marks are not from the operator", func(p *Case) { p.Services[1].Marks.Added = nil }, "false"},
+		{"a source remains", Referencing, "false"},
+		{"an unmarked Service remains", shopExists, "false"},
+		{"a person keeps the application", Requested(v1alpha1.LeaveAnnotation, "true"), "false"},
+		{"all Services have forged marks", All(shopExists, func(p *Case) { p.Services[0].Marks = p.Services[1].Marks }), "false"},
+		{"the missing Service was never promoted", All(shopIsUnrouted, func(p *Case) { delete(p.Status.Active.PortHashes, "shop") }), "false"},
+		{"a promotion has let tenants delete it", func(p *Case) { p.Status.Active.RemovedServices = []string{"shop"} }, "false"},
+		{"a rollback has only reserved its name", shopIsUnrouted, "false"},
+	})
+}

@@ -1,0 +1,135 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package endpoints
+
+import (
+	"testing"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/labels"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+)
+
+var (
+	blue  = v1alpha1.Slot{Kind: v1alpha1.Deployment, Workload: "shop", Color: v1alpha1.Blue}
+	green = v1alpha1.Slot{Kind: v1alpha1.Deployment, Workload: "shop", Color: v1alpha1.Green}
+	mail  = v1alpha1.Slot{Kind: v1alpha1.Deployment, Workload: "mail"}
+)
+
+// release has Service shop on blue, and Service mail on an in-place workload.
+type release struct {
+	status   v1alpha1.ReleaseStatus
+	services []Service
+}
+
+func newRelease() *release {
+	r := &release{status: v1alpha1.ReleaseStatus{Epoch: 2, Active: &v1alpha1.ActiveStatus{}}}
+	active := r.status.Active
+	active.Color = v1alpha1.Blue
+	for _, slot := range []v1alpha1.Slot{blue, mail} {
+		ref := v1alpha1.ServiceRef{Name: slot.Workload}
+		active.Services = append(active.Services, v1alpha1.RoutedService{ServiceRef: ref, Backend: slot.Backend()})
+		r.services = append(r.services, Service{Name: ref.Name, Selector: slot.Labels("shop"), Epoch: 2})
+	}
+	return r
+}
+
+// Results of verify.
+const (
+	accepted  = ""
+	certain   = "certain"
+	uncertain = "uncertain"
+)
+
+func (r *release) verify(slot v1alpha1.Slot, hash string) (result string) {
+	for _, finding := range Verify(&r.status, r.services, []Pod{{Name: "pod", Slot: slot, ContentHash: hash}}) {
+		result += map[bool]string{false: certain, true: uncertain}[finding.IsUncertain]
+	}
+	return result
+}
+
+func TestWhichContentMayServe(t *testing.T) {
+	for state, want := range map[v1alpha1.ContentState]string{
+		v1alpha1.ContentPromoted: accepted,
+		v1alpha1.ContentApproved: accepted,
+		v1alpha1.ContentRevoked:  certain,
+		v1alpha1.ContentUnknown:  uncertain,
+	} {
+		for _, slot := range []v1alpha1.Slot{blue, mail} {
+			r := newRelease()
+			r.status.PodContent = []v1alpha1.PodContent{
+				{Workload: slot.Workload, Hash: "a", State: state},
+				{Workload: "other", Hash: "b", State: v1alpha1.ContentPromoted},
+			}
+			for hash, want := range map[string]string{"a": want, "a" + v1alpha1.FirstPodSuffix: want, "b": certain, "": certain} {
+				if got := r.verify(slot, hash); got != want {
+					t.Errorf("a is %s, and a Pod of %s runs %q: got %q, want %q", state, slot, hash, got, want)
+				}
+			}
+		}
+	}
+}
+
+func TestWhichUnapprovedPodsAreFindings(t *testing.T) {
+	asIs := func(*release) {}
+	selectsBoth := func(r *release) {
+		r.services[0].Selector = map[string]string{v1alpha1.ReleaseLabel: "shop", v1alpha1.RoutableLabel: "true"}
+	}
+	overlapsSince := func(patchTime *metav1.MicroTime) func(*release) {
+		return func(r *release) {
+			selectsBoth(r)
+			r.services = r.services[:1]
+			r.status.Switch = &v1alpha1.SwitchStatus{OverlapSeconds: 30, PatchTime: patchTime}
+		}
+	}
+	overlaps := overlapsSince(&metav1.MicroTime{})
+	selects := func(selector map[string]string, epoch int64) func(*release) {
+		return func(r *release) { r.services[0] = Service{Name: "shop", Selector: selector, Epoch: epoch} }
+	}
+	for name, row := range map[string]struct {
+		given func(*release)
+		slot  v1alpha1.Slot
+		want  string
+	}{
+		"a candidate":                         {asIs, green, accepted},
+		"a workload without a Service":        {func(r *release) { r.services = r.services[:1] }, mail, accepted},
+		"an adopted Pod":                      {selects(map[string]string{"app": "old"}, 3), v1alpha1.Slot{}, accepted},
+		"the Service selects nothing":         {selects(v1alpha1.Slot{}.Labels("shop"), 2), blue, accepted},
+		"a switch is moving the Service":      {selects(green.Labels("shop"), 2), green, accepted},
+		"the first promotion is incomplete":   {func(r *release) { r.status.Active = nil }, blue, accepted},
+		"two Services give one finding":       {func(r *release) { r.services[1] = r.services[0] }, blue, certain},
+		"the new side of an overlap":          {overlaps, blue, certain},
+		"the old side of an overlap":          {overlaps, green, certain},
+		"an overlap selects only colors":      {overlaps, mail, accepted},
+		"an overlap is beginning":             {overlapsSince(nil), green, accepted},
+		"the selector of an overlap is wrong": {selectsBoth, green, accepted},
+		"the status is missing":               {func(r *release) { r.status = v1alpha1.ReleaseStatus{} }, mail, uncertain},
+		"the status is older":                 {selects(green.Labels("shop"), 3), green, uncertain},
+		"it is older than another Service":    {selects(green.Labels("shop"), 3), mail, uncertain},
+	} {
+		r := newRelease()
+		row.given(r)
+		if got := r.verify(row.slot, "unapproved"); got != row.want {
+			t.Errorf("%s: got %q, want %q", name, got, row.want)
+		}
+	}
+}
+
+func TestSlotOfPod(t *testing.T) {
+	for name, row := range map[string]struct {
+		labels map[string]string
+		want   v1alpha1.Slot
+	}{
+		"blue/green":   {blue.Labels("shop"), blue},
+		"in-place":     {labels.Merge(mail.Labels("shop"), labels.Set{v1alpha1.ContentLabel: "a"}), mail},
+		"of a CronJob": {mail.Labels("shop"), v1alpha1.Slot{}},
+		"adopted":      {map[string]string{"app": "shop"}, v1alpha1.Slot{}},
+	} {
+		if got := SlotOfPod(&corev1.Pod{ObjectMeta: metav1.ObjectMeta{Labels: row.labels}}); got != row.want {
+			t.Errorf("%s: got %#v, want %#v", name, got, row.want)
+		}
+	}
+}
