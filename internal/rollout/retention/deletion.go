@@ -160,7 +160,9 @@ func (u *State) applicationHasEnded() bool {
 		if svc.Exists && !wasKept {
 			return false
 		}
-		ownerDeletedService = ownerDeletedService || (!svc.Exists && u.in.WasPromoted(u.serving.Active, svc))
+		// A rollback also reserves the name of a Service that a tenant was allowed to delete, but does not route it.
+		wasProtected := u.serving.Active.Routes(svc.Name) && u.in.WasPromoted(u.serving.Active, svc)
+		ownerDeletedService = ownerDeletedService || (!svc.Exists && wasProtected)
 	}
 	return ownerDeletedService
 }

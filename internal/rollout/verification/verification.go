@@ -119,8 +119,8 @@ func (v *State) verifyEndpoints() {
 
 	for _, finding := range endpoints.Verify(&status, services, pods) {
 		instance := v.in.Instance(finding.Pod.Slot)
-		if finding.IsUncertain {
-			v.recordIfNew(instance.Slot.Workload, finding.Pod.ContentHash, v1alpha1.ContentUnknown)
+		if finding.IsUncertain { // Even revoked content may have been promoted since.
+			v.record(instance.Slot.Workload, finding.Pod.ContentHash, v1alpha1.ContentUnknown)
 		}
 		if finding.IsUncertain || revisionIsMissing {
 			v.out.Warn("%s", finding).Advise("The operator leaves it running, because it lacks the status or the revision to compare")

@@ -9,8 +9,10 @@
 package endpoints
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 
@@ -62,7 +64,7 @@ func (f Finding) String() string {
 //guard:i25
 func Verify(status *v1alpha1.ReleaseStatus, services []Service, pods []Pod) (findings []Finding) {
 	for _, pod := range pods {
-		state := v1alpha1.StateOfContent(status.PodContent, pod.Slot.Workload, pod.ContentHash)
+		state := pod.stateIn(status.PodContent)
 		if state == v1alpha1.ContentPromoted || state == v1alpha1.ContentApproved {
 			continue
 		}
@@ -75,6 +77,14 @@ func Verify(status *v1alpha1.ReleaseStatus, services []Service, pods []Pod) (fin
 		findings = append(findings, Finding{Service: services[i].Name, Pod: pod, IsUncertain: isUncertain})
 	}
 	return findings
+}
+
+// stateIn looks up the content of the Pod. The Pod that resolved the tags of a revision can still be draining after its promotion.
+//
+//guard:i25
+func (p Pod) stateIn(ledger []v1alpha1.PodContent) v1alpha1.ContentState {
+	ofRevision := v1alpha1.StateOfContent(ledger, p.Slot.Workload, strings.TrimSuffix(p.ContentHash, v1alpha1.FirstPodSuffix))
+	return cmp.Or(v1alpha1.StateOfContent(ledger, p.Slot.Workload, p.ContentHash), ofRevision)
 }
 
 func (s Service) slot() v1alpha1.Slot { return v1alpha1.SlotOf(v1alpha1.Deployment, s.Selector) }
