@@ -14,6 +14,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/release/caches"
+	"github.com/countersign/countersign/internal/approval/authors"
 	"github.com/countersign/countersign/internal/revision/configcopy"
 	"github.com/countersign/countersign/internal/rollout/world"
 	"github.com/countersign/countersign/internal/workload/servicespec"
@@ -23,23 +24,17 @@ import (
 func (o *Observer) readManifest(w *world.World, svc *corev1.Service) world.Manifest {
 	manifest := world.Manifest{
 		Selector:      servicespec.Selector(svc),
+		SelectorHash:  servicespec.SelectorHash(svc),
 		Ports:         servicespec.WaitingPorts(svc),
 		OperatorEntry: servicespec.OperatorEntry(svc),
 	}
 	manifest.WantedPortsHash, manifest.ServedPortsHash = servicespec.RevisionHashes(svc)
 	ref := v1alpha1.ConfigRef{Kind: servicespec.Kind, Name: svc.Name}
 	changes := o.Verifier.ConfigChanges(o.scope, servicespec.Kind, svc, servicespec.ManifestHash(svc))
-	for _, change := range changes {
-		switch change.Selector {
-		case "":
-		case servicespec.SelectorHash(svc):
-			manifest.SelectorAuthors = change.Authors
-		default:
-			manifest.SelectorAuthors = nil
-		}
-	}
+	changes = configcopy.WithBackup(changes, restorersOf(w))
+	manifest.SelectorHistory = authors.SelectorHistory(changes, servicespec.SelectorHash(&corev1.Service{}), manifest.SelectorHash)
 	hasSamePorts := func(a, b configcopy.Change) bool { return a.Hash == b.Hash }
-	w.Changes[ref] = slices.CompactFunc(configcopy.WithBackup(changes, restorersOf(w)), hasSamePorts)
+	w.Changes[ref] = slices.CompactFunc(changes, hasSamePorts)
 	w.UIDs[ref] = string(svc.UID)
 	return manifest
 }

@@ -187,15 +187,6 @@ func predecessorOf(config v1alpha1.ConfigCopy, before, after []v1alpha1.ConfigCo
 	return v1alpha1.ConfigCopy{}
 }
 
-func versionOf(ref v1alpha1.ConfigRef, versions []v1alpha1.ConfigCopy) (version v1alpha1.ConfigCopy, found bool) {
-	for _, version := range versions {
-		if version.Original() == ref {
-			return version, true
-		}
-	}
-	return v1alpha1.ConfigCopy{}, false
-}
-
 // hashField returns a hash of a field's new value, and one of each changed setting in it if both versions are known.
 //
 //guard:i6

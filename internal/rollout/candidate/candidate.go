@@ -27,6 +27,7 @@ import (
 	"slices"
 
 	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/approval/authors"
 	"github.com/countersign/countersign/internal/rollout/checklist"
 	"github.com/countersign/countersign/internal/rollout/effect"
 	"github.com/countersign/countersign/internal/rollout/serving"
@@ -54,7 +55,9 @@ type State struct {
 	// RolledBack is the revision that the last rollback replaced, or nil. The next promotion clears it.
 	RolledBack *v1alpha1.RolledBackStatus
 	// earlierChanges is the next status.rolledBackChanges.
-	earlierChanges changeList
+	earlierChanges authors.Changes
+	// unlistedServices is the next status.unlistedServices.
+	unlistedServices []v1alpha1.UnlistedService
 	// usedCauses is the next status.usedCauses.
 	usedCauses []string
 	// Checks are the results of the beforeSwitch checks.
@@ -85,17 +88,18 @@ type State struct {
 func FromStatus(in *world.World, services traffic.State, active serving.State) State {
 	stored := &in.Release.Status
 	c := State{
-		in:             in,
-		out:            effect.NewOutput(in),
-		traffic:        services,
-		serving:        active,
-		Status:         stored.Candidate,
-		revisionNumber: stored.RevisionNumber,
-		RolledBack:     stored.RolledBack.DeepCopy(),
-		earlierChanges: stored.RolledBackChanges,
-		usedCauses:     stored.UsedCauses,
-		Checks:         checklist.FromStatus(stored, v1alpha1.StageBeforeSwitch),
-		Steps:          stored.Steps,
+		in:               in,
+		out:              effect.NewOutput(in),
+		traffic:          services,
+		serving:          active,
+		Status:           stored.Candidate,
+		revisionNumber:   stored.RevisionNumber,
+		RolledBack:       stored.RolledBack.DeepCopy(),
+		earlierChanges:   stored.RolledBackChanges,
+		unlistedServices: stored.UnlistedServices,
+		usedCauses:       stored.UsedCauses,
+		Checks:           checklist.FromStatus(stored, v1alpha1.StageBeforeSwitch),
+		Steps:            stored.Steps,
 	}
 	c.copyBeforeChange()
 	return c
@@ -117,6 +121,7 @@ func Advance(in *world.World, faults []*effect.Wait, services traffic.State, act
 	// rolled back would look like a new one, because the spec still has it.
 	c := FollowSwitch(in, services, active)
 	c.faults = faults
+	c.unlistedServices = authors.NextUnlisted(&in.Release.Status, in.UnlistedServices(active.Active), c.writtenSpec())
 	c.selectCandidate()
 	c.takeNewCause()
 
@@ -189,6 +194,7 @@ func (c *State) FillStatus(status *v1alpha1.ReleaseStatus) {
 	status.RevisionNumber = c.revisionNumber
 	status.RolledBack = c.RolledBack
 	status.RolledBackChanges = c.earlierChanges
+	status.UnlistedServices = c.unlistedServices
 	status.UsedCauses = c.usedCauses
 	status.UsedHooks = c.usedHooks()
 	status.Steps = c.Steps

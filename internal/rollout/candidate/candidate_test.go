@@ -53,7 +53,7 @@ func TestUnknownAuthorOfTheCandidate(t *testing.T) {
 			p.Changes = map[v1alpha1.ConfigRef][]configcopy.Change{ref: {{Hash: "c1", Authors: []string{"eve"}}}}
 		}),
 			"candidate.authors=[dev eve], +candidate.changedBy"},
-		{"too many authors", manyAuthors, "+candidate.unknownAuthors"},
+		{"too many authors", manyAuthors, "candidate.unknownAuthors=[...]"},
 		{"known people wrote both templates of the Deployment", Adopting, "candidate.authors=[dana dev], +candidate.changedBy"},
 		{"the old Pods have a template that the Deployment never had", All(Adopting, func(p *Case) { p.Source.Adopted.TemplateHash = "h9" }, Arriving),
 			"candidate.authors=[dana dev], +candidate.changedBy, +candidate.unknownAuthors"},
@@ -311,11 +311,12 @@ func TestGrowingTheCandidate(t *testing.T) {
 	})
 }
 
-func describeUnknown(u *v1alpha1.UnknownAuthor) string {
-	if u == nil {
-		return ""
-	}
-	return u.String()
+// takeUnknownAuthors describes the unknown authors, and keeps them out of the row's status diff.
+func takeUnknownAuthors(s *State) string {
+	s.addAuthorsOfObjects()
+	unknown := s.Status.UnknownAuthors
+	s.Status.UnknownAuthors = nil
+	return unknown.String()
 }
 
 func alreadyReported(p *Case) {
@@ -347,7 +348,7 @@ func TestTheDigestCoversThePortsOfTheServices(t *testing.T) {
 
 func TestUnknownAuthorOfConfig(t *testing.T) {
 	ask := func(p *Case, s *State) any {
-		return describeUnknown(s.addAuthorsOfChanges(p.Status.Active, world.FromGit{}))
+		return takeUnknownAuthors(s)
 	}
 	tables.Answer(t, All(WithCandidate, SettingsWanted), ask, []Row{
 		{"no change is recorded", AsIs, "ConfigMap settings, +candidate.unsigned"},
@@ -378,8 +379,7 @@ func TestUnsignedContentStaysUnknownInAnotherObject(t *testing.T) {
 	})
 	sameObject := func(p *Case) { p.UIDs[ref] = "first" }
 	ask := func(p *Case, s *State) any {
-		unknown := s.addAuthorsOfChanges(p.Status.Active, world.FromGit{})
-		return fmt.Sprintf("unknown: %t", unknown != nil)
+		return fmt.Sprintf("unknown: %t", takeUnknownAuthors(s) != "")
 	}
 	const isKnown = "unknown: false, +candidate.changedBy, -candidate.unsigned"
 	tables.Answer(t, wasUnsigned, ask, []Row{

@@ -10,6 +10,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/internal/approval"
+	"github.com/countersign/countersign/internal/approval/authors"
 	"github.com/countersign/countersign/internal/rollout/effect"
 	"github.com/countersign/countersign/internal/rollout/internal/text"
 )
@@ -58,13 +59,13 @@ func (c *State) followCompletedSwitch() {
 	switch {
 	case completed.Reason.Promotes():
 		c.RolledBack = nil
-		c.earlierChanges = c.earlierChanges.afterPromotion()
+		c.earlierChanges = c.earlierChanges.AfterPromotion()
 		if c.Status != nil && c.Status.Digest == completed.To.Digest {
 			c.Status = nil
 		}
 	case completed.Reason == v1alpha1.SwitchRestore:
 		if memory := c.in.MemoryOfDeletedRelease(&completed.To); memory != nil {
-			c.earlierChanges = c.earlierChanges.with(memory.RolledBackChanges...)
+			c.earlierChanges = c.earlierChanges.With(memory.RolledBackChanges...)
 		}
 	case failed != nil:
 		c.rememberRolledBackRevision(failed, completed)
@@ -87,7 +88,7 @@ func (c *State) haltRolledBackRevision(failed *v1alpha1.ActiveStatus, why string
 			c.attributeChanges(nil)
 		}
 		c.Status.Color = failed.Color
-		c.addAuthorsOfRolledBackRevision(failed)
+		authors.Of(c.Status).WithRolledBack(failed).StoreIn(c.Status)
 		return
 	}
 
@@ -105,7 +106,7 @@ func (c *State) haltRolledBackRevision(failed *v1alpha1.ActiveStatus, why string
 		ObservedGeneration: c.in.Release.Generation,
 		StartTime:          failed.StartTime,
 	}
-	c.addAuthorsOfRolledBackRevision(failed)
+	authors.Of(c.Status).WithRolledBack(failed).StoreIn(c.Status)
 	advice := adviceAfterRollback
 	if c.RolledBack.Undoable(c.in.Now) {
 		advice += ". If the rollback was a mistake, an approver can reinstate the version within 24 hours: " +

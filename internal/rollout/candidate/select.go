@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/approval/authors"
 	"github.com/countersign/countersign/internal/rollout/apply"
 	"github.com/countersign/countersign/internal/rollout/effect"
 	"github.com/countersign/countersign/internal/rollout/internal/text"
@@ -106,15 +107,10 @@ func (c *State) replaceCandidate() {
 	var replacedConfig []v1alpha1.ConfigCopy
 	replaced := c.Status
 	if replaced != nil {
-		next.Authors = mergeAuthors(next.Authors, replaced.Authors)
-		for _, author := range replaced.Authors {
-			noteChange(next, replaced.ChangedBy[author], author)
-		}
+		authors.Of(next).Inherit(authors.Of(replaced)).StoreIn(next)
 		next.Contributors = replaced.Contributors
-		next.UnknownAuthors = replaced.UnknownAuthors
-		next.Unsigned = replaced.Unsigned
 		next.StartedWorkers = replaced.StartedWorkers // It has no digest yet, so it ends them.
-		replacedConfig = withSources(replaced.Config, replaced.Sources)
+		replacedConfig = authors.Versions(replaced.Config, replaced.Sources)
 	}
 	c.Status = next
 	c.attributeChanges(replaced)

@@ -8,6 +8,8 @@ import (
 	"slices"
 	"time"
 
+	"k8s.io/apimachinery/pkg/util/sets"
+
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/internal/revision/resolved"
 	"github.com/countersign/countersign/internal/rollout/effect"
@@ -120,7 +122,7 @@ func (c *State) startWorker(name string, permit effect.VerifyGate) {
 		c.out.Do(permit)
 	}
 	c.out.Do(write)
-	c.Status.StartedWorkers = sortedUnion(c.Status.StartedWorkers, []string{name})
+	c.Status.StartedWorkers = sets.List(sets.New(c.Status.StartedWorkers...).Insert(name))
 }
 
 // endStartedWorkers deletes the workers that have started for a candidate. The status names each of them until it is gone, or until a

@@ -107,6 +107,7 @@ func (g *State) newPromotion() *effect.SwitchRequest {
 	}
 	target.HasUnknownAuthor = g.candidate.HasChangeOfUnknownAuthor()
 	target.ObjectUIDs = slices.Sorted(maps.Values(g.in.UIDs))
+	target.SelectorHashes = g.in.SelectorHashes()
 	target.Approvers = approversOf(g.Verdict)
 	target.Commits = traced.Commits
 	target.Origins = traced.Origins

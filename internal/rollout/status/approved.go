@@ -9,8 +9,8 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/internal/approval"
+	"github.com/countersign/countersign/internal/approval/authors"
 	"github.com/countersign/countersign/internal/rollout/internal/text"
-	"github.com/countersign/countersign/internal/rollout/world"
 	"github.com/countersign/countersign/internal/workload/servicespec"
 )
 
@@ -164,7 +164,7 @@ func (r *report) configNote() string {
 
 	changed := r.in.ChangedConfig(r.status.Active)
 	if r.status.Active == nil { // the Release lists its Services, and all of them are new
-		changed = slices.DeleteFunc(changed, func(change world.ConfigChange) bool { return change.Kind == servicespec.Kind })
+		changed = slices.DeleteFunc(changed, func(change authors.ChangedObject) bool { return change.Kind == servicespec.Kind })
 	}
 	if len(changed) == 0 {
 		return ""

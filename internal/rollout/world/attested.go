@@ -11,6 +11,7 @@ import (
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/internal/approval"
 	"github.com/countersign/countersign/internal/approval/attestation"
+	"github.com/countersign/countersign/internal/approval/authors"
 	"github.com/countersign/countersign/internal/approval/provenance"
 	"github.com/countersign/countersign/internal/workload/manifests"
 )
@@ -55,24 +56,11 @@ func (w *World) manifestsSubject() provenance.Subject {
 	}
 }
 
-// FromGit is the part of a revision whose authors an attestation of its manifests names. It does not matter who applied that part.
-type FromGit struct {
-	// Release is true if there is such an attestation.
-	Release bool
-	// Objects are the ConfigMaps, Services and workloadRefs that it has.
-	Objects []v1alpha1.ConfigRef
-}
-
-// Has reports whether the attested manifests have an object.
-func (g FromGit) Has(kind v1alpha1.ConfigKind, name string) bool {
-	return slices.Contains(g.Objects, v1alpha1.ConfigRef{Kind: kind, Name: name})
-}
-
 // FromGit returns what the matching attestations for some policies say about the newest revision. It ignores one that lacks
 // the commit of the active revision. Such an attestation can be old, and it does not name who chose that commit.
 //
 //guard:i6
-func (w *World) FromGit(active *v1alpha1.ActiveStatus, policies ...approval.Policy) (g FromGit) {
+func (w *World) FromGit(active *v1alpha1.ActiveStatus, policies ...approval.Policy) (g authors.Attested) {
 	if !w.RequiresManifests() {
 		return g
 	}
@@ -89,7 +77,7 @@ func (w *World) FromGit(active *v1alpha1.ActiveStatus, policies ...approval.Poli
 			continue
 		}
 		if about, difference := subject.Matches(found.Statement); about && difference == "" {
-			g = FromGit{Release: true, Objects: append(g.Objects, manifests.Covered(found.Statement.Predicate.Manifests)...)}
+			g = authors.Attested{Release: true, Objects: append(g.Objects, manifests.Covered(found.Statement.Predicate.Manifests)...)}
 		}
 	}
 	return g

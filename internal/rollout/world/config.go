@@ -9,6 +9,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/sets"
 
 	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/approval/authors"
 	"github.com/countersign/countersign/internal/revision/configcopy"
 )
 
@@ -32,21 +33,11 @@ type Original struct {
 	StoredIn string
 }
 
-// ConfigChange is an object whose content differs between the newest and the active revision.
-type ConfigChange struct {
-	// Source has the hash of the newest content.
-	v1alpha1.Source
-	// ActiveHash is empty if the active revision does not use the object.
-	ActiveHash string
-	// Absent is true if the object is optional, and somebody has deleted it.
-	Absent bool
-}
-
 // ChangedConfig returns the ConfigMaps and Secrets with other data than in the active revision. Before
 // the first promotion, those of the adopted Deployment are among them, because a rollback uses them.
 //
 //guard:i6
-func (w *World) ChangedConfig(active *v1alpha1.ActiveStatus) (changed []ConfigChange) {
+func (w *World) ChangedConfig(active *v1alpha1.ActiveStatus) (changed []authors.ChangedObject) {
 	had := map[v1alpha1.ConfigRef]v1alpha1.ConfigCopy{}
 	if active != nil {
 		for _, c := range active.Config {
@@ -62,13 +53,13 @@ func (w *World) ChangedConfig(active *v1alpha1.ActiveStatus) (changed []ConfigCh
 		if c.Absent && !w.promotedRevisionHas(active, ref) { // nobody wrote it, and nobody deleted it
 			continue
 		}
-		change := ConfigChange{Source: v1alpha1.Source{ConfigRef: ref, Hash: c.Hash}, Absent: c.Absent}
+		change := authors.ChangedObject{Source: v1alpha1.Source{ConfigRef: ref, Hash: c.Hash}, Absent: c.Absent}
 		if !before.Absent {
 			change.ActiveHash = w.Secrets.Synced(before)
 		}
 		changed = append(changed, change)
 	}
-	return append(changed, w.changedPorts(active)...)
+	return append(changed, w.changedServices(active)...)
 }
 
 // promotedRevisionHas reports whether the active or the previous revision has the data of a ConfigMap or Secret.

@@ -7,6 +7,8 @@ import (
 	"cmp"
 
 	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/approval/authors"
+	"github.com/countersign/countersign/internal/revision/configcopy"
 	"github.com/countersign/countersign/internal/revision/digest"
 	"github.com/countersign/countersign/internal/workload/servicespec"
 )
@@ -15,8 +17,9 @@ import (
 type Manifest struct {
 	// Selector has none of the operator's keys.
 	Selector map[string]string
-	// SelectorAuthors are the users who may have written that selector. It is empty if they are unknown.
-	SelectorAuthors []string
+	// SelectorHash identifies that selector, and SelectorHistory says who wrote it and its predecessors.
+	SelectorHash    string
+	SelectorHistory []configcopy.Change
 	// Ports is nil unless the Service has others.
 	Ports v1alpha1.ServicePorts
 	// WantedPortsHash and ServedPortsHash are what the ports of the manifest and those of the Service add to the hash of a revision.
@@ -42,25 +45,20 @@ func (w *World) AwaitsPorts(svc *Service) bool {
 	return svc.Manifest.Ports != nil && v1alpha1.HasService(w.Spec.Written.Services, svc.Name)
 }
 
-// changedPorts returns the Services of the spec whose ports or backend the active revision lacks. The same rules find their authors as for a
-// ConfigMap: the authors are those since the approved ports, or all if people have not approved this Service with its ports.
+// changedServices returns the Services of the spec whose ports or selector need an approval. The hashes identify their ports.
 //
 //guard:i6
-func (w *World) changedPorts(active *v1alpha1.ActiveStatus) (changed []ConfigChange) {
-	for _, listed := range w.Spec.Written.Services {
-		svc := w.Service(listed.Name)
-		if svc == nil || !svc.Exists {
+func (w *World) changedServices(active *v1alpha1.ActiveStatus) (changed []authors.ChangedObject) {
+	for _, route := range w.NewestRoutes(active) {
+		svc := w.Service(route.Service)
+		if !w.AwaitsPorts(svc) && !route.SelectorNeedsApproval() {
 			continue
 		}
-		var change ConfigChange
-		if w.hasApprovedPorts(active, svc) {
-			if !w.AwaitsPorts(svc) && !w.selectorChoosesAnew(active, svc) {
-				continue
-			}
+		ref := v1alpha1.ConfigRef{Kind: servicespec.Kind, Name: svc.Name}
+		change := authors.ChangedObject{Source: v1alpha1.Source{ConfigRef: ref, Hash: route.PortsHash}}
+		if !route.IsAdded {
 			change.ActiveHash = servicespec.Hash(svc.Ports)
 		}
-		change.ConfigRef = v1alpha1.ConfigRef{Kind: servicespec.Kind, Name: svc.Name}
-		change.Hash = servicespec.Hash(svc.ManifestPorts())
 		changed = append(changed, change)
 	}
 	return changed

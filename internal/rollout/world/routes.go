@@ -9,8 +9,10 @@ import (
 	"slices"
 
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/labels"
 
 	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/approval/authors"
 	"github.com/countersign/countersign/internal/workload/servicespec"
 )
 
@@ -122,18 +124,48 @@ func (w *World) WorkloadToJoin(active *v1alpha1.ActiveStatus, svc *Service) *v1a
 	return DeploymentNamed(cmp.Or(svc.backendAmong(running), CounterpartOf(inNewest, newest, running)).Workload, running)
 }
 
-// selectorChoosesAnew reports whether a Service of the active revision gets another workload because somebody has changed its
-// selector. If the Deployments have changed their labels or roles instead, these changes have the authors.
+// NewestRoutes compares each existing Service of the spec with the active revision, which can be nil.
 //
 //guard:i6
-func (w *World) selectorChoosesAnew(active *v1alpha1.ActiveStatus, svc *Service) bool {
-	if !active.Routes(svc.Name) {
-		return false
+func (w *World) NewestRoutes(active *v1alpha1.ActiveStatus) (routes []authors.Route) {
+	for _, listed := range w.Spec.Written.Services {
+		svc := w.Service(listed.Name)
+		if svc == nil || !svc.Exists {
+			continue
+		}
+		newest := w.NewestBackendOf(svc)
+		route := authors.Route{Selectors: svc.Manifest.SelectorHistory, IsAdded: !w.hasApprovedPorts(active, svc)}
+		route.CandidateRoute = v1alpha1.CandidateRoute{
+			Service:      svc.Name,
+			Workload:     newest.Workload,
+			SelectorHash: svc.Manifest.SelectorHash,
+			PortsHash:    servicespec.Hash(svc.ManifestPorts()),
+		}
+		if !route.IsAdded {
+			running := w.WorkloadsOf(&active.RevisionStatus)
+			approved := v1alpha1.BackendOf(active.Services, svc.Name)
+			if stored := w.StoredRevision(active.Digest); stored != nil && !active.Routes(svc.Name) { // It was recreated.
+				approved = v1alpha1.BackendOf(stored.Routes(), svc.Name)
+			}
+			route.PromotedSelector = active.SelectorHashes[svc.Name]
+			route.IsRetargeted = newest != CounterpartOf(approved, running, w.Spec.Contents())
+			route.SelectsActiveWorkload = svc.backendAmong(running) == approved
+		}
+		routes = append(routes, route)
 	}
-	approved := v1alpha1.BackendOf(active.Services, svc.Name)
-	newest := w.NewestBackendOf(svc)
-	selectsNewest := svc.backendAmong(w.Spec.Contents()) == newest
-	return newest != approved && selectsNewest && svc.backendAmong(w.WorkloadsOf(&active.RevisionStatus)) != approved
+	return routes
+}
+
+// SelectorHashes identifies the selector in the manifest of each listed Service, by Service name.
+//
+//guard:i6
+func (w *World) SelectorHashes() (hashes map[string]string) {
+	for _, svc := range w.Services {
+		if svc.Manifest.SelectorHash != "" && v1alpha1.HasService(w.Spec.Written.Services, svc.Name) {
+			hashes = labels.Merge(hashes, labels.Set{svc.Name: svc.Manifest.SelectorHash})
+		}
+	}
+	return hashes
 }
 
 // HasPreview reports whether the candidate has Pods for a Service before its promotion.

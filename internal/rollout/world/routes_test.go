@@ -4,7 +4,6 @@
 package world
 
 import (
-	"slices"
 	"strings"
 	"testing"
 
@@ -13,7 +12,6 @@ import (
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/internal/revision"
 	"github.com/countersign/countersign/internal/revision/resolved"
-	"github.com/countersign/countersign/internal/workload/servicespec"
 )
 
 // deployments converts words such as "front=shop", which is the worker front from Deployment shop. Only web is blue/green.
@@ -73,13 +71,15 @@ func TestWhatAServiceReaches(t *testing.T) {
 	}
 }
 
-func TestTheAuthorOfASelector(t *testing.T) {
-	for _, signed := range [][]string{nil, {"mallory"}} {
+func TestWhichSelectorNeedsAnApproval(t *testing.T) {
+	for app, want := range map[string]bool{"api": false, "renamed": false, "shop": true} {
 		w := worldWithAPI()
-		w.Services[0].Manifest = Manifest{Selector: map[string]string{"app": "shop"}, SelectorAuthors: signed}
-		authors, known := w.AuthorsSince(v1alpha1.ConfigRef{Kind: servicespec.Kind, Name: "api"}, servicespec.Hash(nil))
-		if !slices.Equal(authors, signed) || known != (signed != nil) {
-			t.Errorf("with a receipt of %v, the authors are %v, and known is %t", signed, authors, known)
+		active := w.Release.Status.Active
+		active.PortHashes = w.PortHashes(active.Services)
+		active.SelectorHashes = map[string]string{"api": "api"}
+		w.Services[0].Manifest = Manifest{Selector: map[string]string{"app": app}, SelectorHash: app}
+		if got := len(w.ChangedConfig(active)) > 0; got != want {
+			t.Errorf("with app=%s, the Service counts as changed: %t", app, got)
 		}
 	}
 }

@@ -90,7 +90,7 @@ type Permission struct {
 	BreakGlassReviews  []approval.BreakGlassReview
 	// Authors of the Release itself, as the webhook has signed them.
 	Authors Authors
-	// Changes are the signed changes of the other objects. AuthorsSince reads them.
+	// Changes are the signed changes of the other objects. Package authors reads them.
 	Changes map[v1alpha1.ConfigRef][]configcopy.Change
 	// UIDs identifies the objects that these changes belong to.
 	UIDs map[v1alpha1.ConfigRef]string

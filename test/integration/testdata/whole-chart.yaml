@@ -27,7 +27,7 @@ spec:
   selector: {matchLabels: {app: {{ $name }}}}
   template:
     metadata:
-      labels: {app: {{ $name }}, chart: shop}
+      labels: {{ merge (dict "app" $name "chart" "shop") ($app.podLabels | default dict) | toJson }}
       annotations: {{ $app.podAnnotations | default dict | toJson }}
     spec:
       volumes: {{ $app.volumes | default list | toJson }}

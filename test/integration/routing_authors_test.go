@@ -1,0 +1,79 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package integration
+
+import (
+	"testing"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/test/framework"
+)
+
+func (s wholeChart) setSelector(t *testing.T, user, service, selector string) {
+	t.Helper()
+	patch := `[{"op":"replace","path":"/spec/selector","value":` + selector + `}]`
+	s.Kubectl(t, user, "-n", s.Namespace, "patch", "service", service, "--type=json", "-p", patch)
+}
+
+func (s wholeChart) awaitAuthorsWithMallory(t *testing.T, others ...string) (digest string) {
+	t.Helper()
+	digest = s.awaitAuthors(t, append(others, "mallory")...)
+	framework.ExpectDenied(t, "mallory's approval", s.TryApprove(t, "mallory", digest), "You changed this release")
+	return digest
+}
+
+func TestTheWriterOfASelectorIsAnAuthor(t *testing.T) {
+	sharedPool.join(t)
+	const (
+		sharedLabel = `apps: {shop: {podLabels: {tier: one}}, api: {podLabels: {tier: one}}}, release: {` + listsAPI + `}`
+		movedLabel  = `apps: {shop: {podLabels: {tier: two}}, api: {podLabels: {tier: one}}}, release: {` + listsAPI + `}`
+		retargeted  = `apps: {shop: {}, api: {selects: shop}}, release: {` + listsAPI + `}`
+	)
+	for name, tc := range map[string]struct{ active, candidate, service, selector string }{
+		"it selects another workload only in the candidate": {sharedLabel, movedLabel, "shop", `{"tier":"one"}`},
+		"the candidate adds the Service":                    {webOnly, withAPI, "api", `{"app":"shop"}`},
+		"it resets the candidate's routing":                 {withAPI, retargeted, "api", `{"app":"api"}`},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			s := openWholeChart(t)
+			s.ship(t, "v1", tc.active)
+			s.letDevelopersApprove(t, 1)
+			s.deploy(t, "v2", tc.candidate)
+			before := s.awaitAuthors(t, "dev")
+			s.setSelector(t, "mallory", tc.service, tc.selector)
+			if s.awaitAuthorsWithMallory(t, "dev") == before {
+				t.Error("the selector did not change the digest")
+			}
+		})
+	}
+}
+
+func TestARollbackThatUnlistsAServiceMakesAnAuthor(t *testing.T) {
+	sharedPool.join(t)
+	const (
+		pay = `apps: {shop: {}}, objects: [{apiVersion: v1, kind: Service, metadata: {name: pay},
+			spec: {selector: {app: shop}, ports: [{port: 80, targetPort: 8080}]}}], `
+		listsPay = pay + `release: {services: [{name: shop}, {name: pay}]}`
+	)
+	s := openWholeChart(t)
+	s.ship(t, "v1", webOnly)
+	s.ship(t, "v1", listsPay)
+	s.letDevelopersApprove(t, 1)
+	patchRelease := func(user, spec string) {
+		s.Kubectl(t, user, "-n", s.Namespace, "patch", "releases.countersign.dev", "shop", "--type=merge", "-p", `{"spec":`+spec+`}`)
+	}
+	previous := s.Release(t).Status.Active.Replaced
+	patchRelease("mallory", `{"services":[{"name":"shop"}]}`)
+	s.AwaitActive(t, previous)
+	s.Await(t, "no candidate is left", func(r *v1alpha1.Release) bool { return r.Status.Candidate == nil })
+
+	patchRelease("dana", `{"observationSeconds":2}`)
+	digest := s.awaitAuthorsWithMallory(t, "dana")
+	s.Approve(t, "dev", digest)
+	s.AwaitActive(t, digest)
+	s.AwaitStable(t)
+	patchRelease("dana", `{"observationSeconds":3}`)
+	s.awaitAuthors(t, "dana")
+}
