@@ -103,9 +103,21 @@ type intactGate struct{ Gate }
 
 func (intactGate) Try(context.Context) world.SelfTest { return world.SelfTest{Intact: true} }
 
-// decide returns the confirmed decision. The API server has no Pod of an earlier revision.
+// decide returns the confirmed decision. The API server has only the candidate's Pod.
 func decide(ctx context.Context, authorizer Authorizer, w *world.World) (effect.Decision, error) {
-	r := &Reconciler{Authorizer: authorizer, Gate: intactGate{}, Live: fake.NewClientBuilder().Build()}
+	pod := &corev1.Pod{
+		ObjectMeta: metav1.ObjectMeta{
+			Namespace: "prod", Name: "shop-blue-0",
+			Labels:          map[string]string{v1alpha1.ReleaseLabel: "shop", v1alpha1.ColorLabel: "blue", v1alpha1.RevisionLabel: "r1"},
+			OwnerReferences: []metav1.OwnerReference{{Kind: "ReplicaSet", Name: "shop-blue", Controller: new(true)}},
+		},
+		Spec:   w.Release.Spec.Template.Spec,
+		Status: corev1.PodStatus{Conditions: []corev1.PodCondition{{Type: corev1.PodReady, Status: corev1.ConditionTrue}}},
+	}
+	for _, container := range pod.Spec.Containers {
+		pod.Status.ContainerStatuses = append(pod.Status.ContainerStatuses, corev1.ContainerStatus{Name: container.Name, ImageID: container.Image})
+	}
+	r := &Reconciler{Authorizer: authorizer, Gate: intactGate{}, Live: fake.NewClientBuilder().WithObjects(pod).Build()}
 	return r.confirm(ctx, *w, rollout.Decide(*w))
 }
 
