@@ -10,11 +10,6 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/webhook"
-	"github.com/countersign/countersign/internal/approval/identity"
-	"github.com/countersign/countersign/internal/approval/receipt"
-	"github.com/countersign/countersign/internal/server/access"
 	jsonpatch "github.com/evanphx/json-patch/v5"
 	admissionv1 "k8s.io/api/admission/v1"
 	authenticationv1 "k8s.io/api/authentication/v1"
@@ -24,6 +19,12 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	ctrladmission "sigs.k8s.io/controller-runtime/pkg/webhook/admission"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/webhook"
+	"github.com/countersign/countersign/internal/approval/identity"
+	"github.com/countersign/countersign/internal/approval/receipt"
+	"github.com/countersign/countersign/internal/server/access"
 )
 
 // admitter runs the real admission webhook for Releases, with a key that the operator trusts.
@@ -94,6 +95,7 @@ func (s *sim) edit(u user, change func(*v1alpha1.Release)) error {
 		return notFound(s.releaseKey())
 	}
 	next := have.DeepCopy()
+	next.Spec = s.withTemplate(next.Spec)
 	change(next)
 	s.applySources(u, &next.Spec)
 	admitted, err := s.admitRelease(u, have, next)

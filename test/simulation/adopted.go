@@ -6,11 +6,12 @@ package simulation
 import (
 	"maps"
 
-	"github.com/countersign/countersign/api/v1alpha1"
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
+
+	"github.com/countersign/countersign/api/v1alpha1"
 )
 
 // legacyName is the Deployment that a Release may adopt.
@@ -172,7 +173,7 @@ func (o *oracle) legacyKept(r record) {
 
 // oldPodsKept checks I2 and I3: the operator deletes the old Pods only after an observation.
 func (o *oracle) oldPodsKept(r record) {
-	if !isOperator(r.actor) {
+	if !isOperator(r.actor) || isOurs(r.before) {
 		return
 	}
 	if rel := o.sim.release(); len(o.promoted) == 0 && (rel == nil || rel.Status.Active == nil) {

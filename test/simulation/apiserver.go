@@ -60,6 +60,8 @@ type apiServer struct {
 	admit func(actor string, before, after client.Object) error
 	// observe is called after each write.
 	observe func(record)
+	// isDryRun is true during a request that must store nothing.
+	isDryRun bool
 }
 
 func newAPIServer(now func() time.Time, step func() int) *apiServer {
@@ -239,7 +241,7 @@ func (s *apiServer) replaceStatus(actor string, have, next client.Object) (clien
 }
 
 // put stores an object. A write without a change creates no new version. If the object is
-// terminating and has no finalizer left, put deletes it.
+// terminating and has no finalizer left, put deletes it. Only the kubelet does that for a Pod.
 func (s *apiServer) put(actor, verb string, have, next client.Object) (client.Object, error) {
 	if s.mutate != nil {
 		next = s.mutate(actor, have, next)
@@ -255,10 +257,13 @@ func (s *apiServer) put(actor, verb string, have, next client.Object) (client.Ob
 			return nil, err
 		}
 	}
+	if s.isDryRun {
+		return next, nil
+	}
 	s.version++
 	next.SetResourceVersion(strconv.FormatInt(s.version, 10))
 	k := keyOf(next)
-	if next.GetDeletionTimestamp() != nil && len(next.GetFinalizers()) == 0 {
+	if next.GetDeletionTimestamp() != nil && len(next.GetFinalizers()) == 0 && k.kind != kindPod {
 		delete(s.shelves[k.kind], k.NamespacedName)
 		s.remember(record{actor: actor, verb: verbDelete, key: k, before: have})
 		return next, nil
@@ -298,6 +303,20 @@ func (s *apiServer) remove(actor string, k key, pre *metav1.Preconditions) error
 		return nil
 	}
 	return s.drop(actor, k)
+}
+
+// limitGracePeriod sets or shortens the grace period of a terminating Pod. Without one, the model lets a Pod take any time.
+func (s *apiServer) limitGracePeriod(actor string, k key, grace int64) error {
+	have := s.get(k)
+	current := have.GetDeletionGracePeriodSeconds()
+	if current != nil && *current <= grace {
+		return nil
+	}
+	next := have.DeepCopyObject().(client.Object)
+	next.SetDeletionTimestamp(&metav1.Time{Time: have.GetDeletionTimestamp().Add(seconds(int(grace - *orElse(current, 0))))})
+	next.SetDeletionGracePeriodSeconds(&grace)
+	_, err := s.put(actor, verbUpdate, have, next)
+	return err
 }
 
 // drop deletes an object at once.

@@ -9,7 +9,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/countersign/countersign/api/v1alpha1"
 	appsv1 "k8s.io/api/apps/v1"
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
@@ -17,13 +16,17 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/countersign/countersign/api/v1alpha1"
 )
 
 // application gives the Release steps, workers and CronJobs.
 type application struct {
 	part
-	// colorless is true if the Release has no Services.
+	// colorless is true if the Release has only in-place workloads.
 	colorless bool
+	// hasOnlyWorkers is true if such a Release has its web Pods in a worker instead of spec.template, so that it can list Services.
+	hasOnlyWorkers bool
 	// stepTakes is how long a step takes when there are no faults.
 	stepTakes time.Duration
 	// manifests are the Deployments and CronJobs that workloadRefs can name, by name.
@@ -35,8 +38,8 @@ type application struct {
 
 func newApplication(seed uint64) application {
 	return application{
-		part: partOf(seed, 0x617070, seed%7 < 3), colorless: seed%14 == 2, ranBefore: seed%7 < 3 && seed/14%2 == 1,
-		stepTakes: 5 * time.Second, manifests: map[string]client.Object{},
+		part: partOf(seed, 0x617070, seed%7 < 3), colorless: seed%7 == 2, ranBefore: seed%7 < 3 && seed/14%2 == 1,
+		hasOnlyWorkers: seed%14 == 9, stepTakes: 5 * time.Second, manifests: map[string]client.Object{},
 	}
 }
 
@@ -47,7 +50,7 @@ func (s *sim) fitParts() {
 		s.parts.budget.on = false
 	}
 	if !s.parts.app.on || s.parts.app.colorless {
-		s.parts.workerService.on = false
+		s.parts.workerService.on = s.parts.app.hasOnlyWorkers
 	}
 	if s.parts.start.on {
 		s.parts.tags.on = false
@@ -84,7 +87,10 @@ func (s *sim) services() []v1alpha1.ServiceRef {
 func isPart(name string) bool { return strings.HasSuffix(name, "-active") }
 
 func partKey(k kind, name string) key {
-	return key{k, types.NamespacedName{Namespace: namespace, Name: v1alpha1.PartName(releaseName, name)}}
+	if name != releaseName {
+		name = releaseName + "-" + name
+	}
+	return key{k, types.NamespacedName{Namespace: namespace, Name: name + "-active"}}
 }
 
 func (s *sim) workerNamed(name string) *appsv1.Deployment {

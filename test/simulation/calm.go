@@ -21,7 +21,8 @@ func (s *sim) settleDown() {
 	s.insistOnSelector()
 	s.spoilAtEnd()
 	s.changePortAtEnd()
-	s.moveWorkerServiceAtEnd()
+	s.workerServiceAtEnd()
+	s.plantPodAtEnd()
 	s.withdrawAtEnd()
 	s.helmAtEnd()
 	switch n, app := s.rng.IntN(5), s.parts.app; {
@@ -55,7 +56,7 @@ func (s *sim) settleDown() {
 	if s.seed%13 == 1 {
 		s.breakGlassAtEnd()
 	}
-	if s.rng.IntN(4) == 0 {
+	if s.rng.IntN(4) == 0 || s.parts.app.hasOnlyWorkers {
 		s.deleteAtEnd()
 	}
 	s.stillQuiet()
@@ -97,6 +98,7 @@ func (s *sim) rest(when string) {
 		s.violate("I13", "writes do not stop %s", when)
 	}
 	s.atRest()
+	s.oracle.unapprovedPodsAreGone()
 	s.oracle.allRecorded()
 }
 

@@ -8,7 +8,6 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/countersign/countersign/api/v1alpha1"
 	appsv1 "k8s.io/api/apps/v1"
 	autoscalingv1 "k8s.io/api/autoscaling/v1"
 	autoscalingv2 "k8s.io/api/autoscaling/v2"
@@ -20,6 +19,8 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/countersign/countersign/api/v1alpha1"
 )
 
 // interceptor is called around an operator's requests to the API server. It may return an error,
@@ -35,10 +36,11 @@ type interceptor interface {
 // modelClient is the client of one operator. It writes to the model API server. It reads from the
 // operator's cache, or from the server if cache is nil.
 type modelClient struct {
-	actor  string
-	server *apiServer
-	cache  *lagging
-	faults interceptor
+	actor    string
+	server   *apiServer
+	cache    *lagging
+	faults   interceptor
+	isDryRun bool
 }
 
 var _ client.Client = &modelClient{}
@@ -110,7 +112,8 @@ func (c *modelClient) List(_ context.Context, into client.ObjectList, opts ...cl
 }
 
 // Create implements client.Writer.
-func (c *modelClient) Create(_ context.Context, o client.Object, _ ...client.CreateOption) error {
+func (c *modelClient) Create(_ context.Context, o client.Object, opts ...client.CreateOption) error {
+	c = c.withDryRun(new(client.CreateOptions).ApplyOptions(opts).DryRun)
 	return c.write("create "+keyOf(o).String(), o, func() (client.Object, error) { return c.server.create(c.actor, o) })
 }
 
@@ -120,8 +123,8 @@ func (c *modelClient) Update(_ context.Context, o client.Object, _ ...client.Upd
 }
 
 // Patch implements client.Writer.
-func (c *modelClient) Patch(_ context.Context, o client.Object, p client.Patch, _ ...client.PatchOption) error {
-	return c.patch(o, p, false)
+func (c *modelClient) Patch(_ context.Context, o client.Object, p client.Patch, opts ...client.PatchOption) error {
+	return c.withDryRun(new(client.PatchOptions).ApplyOptions(opts).DryRun).patch(o, p, false)
 }
 
 func (c *modelClient) patch(o client.Object, p client.Patch, status bool) error {
@@ -143,12 +146,39 @@ func (c *modelClient) Delete(_ context.Context, o client.Object, opts ...client.
 	var d client.DeleteOptions
 	d.ApplyOptions(opts)
 	return c.write("delete "+keyOf(o).String(), nil, func() (client.Object, error) {
-		return nil, c.server.remove(c.actor, keyOf(o), d.Preconditions)
+		err := c.server.remove(c.actor, keyOf(o), d.Preconditions)
+		if err != nil || kindOf(o) != kindPod || d.GracePeriodSeconds == nil {
+			return nil, err
+		}
+		return nil, c.server.limitGracePeriod(c.actor, keyOf(o), *d.GracePeriodSeconds)
 	})
+}
+
+func (c *modelClient) withDryRun(option []string) *modelClient {
+	next := *c
+	next.isDryRun = len(option) > 0
+	return &next
+}
+
+// dryRun stores nothing, so it has the faults of a read.
+func (c *modelClient) dryRun(what string, into client.Object, do func() (client.Object, error)) error {
+	if err := c.faults.read("dry run of " + what); err != nil {
+		return err
+	}
+	c.server.isDryRun = true
+	out, err := do()
+	c.server.isDryRun = false
+	if err == nil {
+		copyInto(out, into)
+	}
+	return err
 }
 
 // write calls the interceptor before and after a write.
 func (c *modelClient) write(what string, into client.Object, do func() (client.Object, error)) error {
+	if c.isDryRun {
+		return c.dryRun(what, into, do)
+	}
 	if err := c.faults.beforeWrite(what); err != nil {
 		return err
 	}

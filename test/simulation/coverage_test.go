@@ -48,7 +48,11 @@ var reached = []string{
 	"helm rollbacks at the end", "unknown authors after a rollback at the end", "candidates with an object without a receipt",
 	"changes of only a port at the end", budgetsNarrowed, "idle Pods that a budget leaves out", adoptionsExcused,
 	promisesKept, promisesWithheld,
-	workersRouted, "Services moved between a worker and the colors", "new workers started before their promotion",
+	workersRouted, "Services moved between workloads", "new workers started before their promotion",
+	"Services switched without colors", "returns without colors", "early starts vetoed", "Releases deleted after an early start",
+	"rollbacks over a removed Service that was deleted", "rollbacks over a removed Service that was taken",
+	"Services taken back after a rollback", "active Deployments restored",
+	"unapproved endpoints terminated", "Pods of a kept ReplicaSet terminated", "grace periods limited",
 }
 
 // rare are events that only a few of a thousand seeds reach. `make sim` runs 2,000 seeds. TestVetoEndsThePods

@@ -7,11 +7,12 @@ import (
 	"maps"
 	"reflect"
 
-	"github.com/countersign/countersign/controllers/release/caches"
 	corev1 "k8s.io/api/core/v1"
 	discoveryv1 "k8s.io/api/discovery/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
+
+	"github.com/countersign/countersign/controllers/release/caches"
 )
 
 // endpointController updates the EndpointSlices of some Services, and deletes those of deleted
@@ -68,7 +69,7 @@ func (s *sim) syncSlice(svc *corev1.Service) {
 func (s *sim) endpointsFor(svc *corev1.Service) []discoveryv1.Endpoint {
 	var out []discoveryv1.Endpoint
 	for _, p := range live[*corev1.Pod](s, kindPod, nil) {
-		if p.Namespace != svc.Namespace || p.Status.PodIP == "" || !matches(svc.Spec.Selector, p.Labels) {
+		if p.Namespace != svc.Namespace || p.Status.PodIP == "" || hasEnded(p) || !matches(svc.Spec.Selector, p.Labels) {
 			continue
 		}
 		terminating := p.DeletionTimestamp != nil

@@ -38,7 +38,7 @@ func (s *sim) atRest() {
 	s.hooksAtRest(rel)
 	s.budgetAtRest(rel)
 	a := rel.Status.Active
-	if a == nil || s.parts.app.colorless {
+	if a == nil {
 		return
 	}
 	for _, ref := range a.Services {
@@ -51,7 +51,14 @@ func (s *sim) atRest() {
 			s.violate("I12", "Service %s does not select %s, and condition Stalled is missing", ref.Name, a.Color)
 		}
 	}
+	if s.parts.app.colorless {
+		return
+	}
 	d := s.deployment(a.Color)
+	canRestore := s.storedRevision(a.Digest) != nil && !s.lacksActiveCopy(rel) && !rel.Status.Switch.IsPatchingServices()
+	if canRestore && d != nil && held(d) != s.oracle.offered[a.Digest].image {
+		s.violate("I12", "the operator does not restore Deployment %s: %s", d.Name, s.whyNot())
+	}
 	if (d == nil || held(d) != s.oracle.offered[a.Digest].image) && stalled == nil && a.CompletionTime != nil &&
 		conditionOf(&rel.Status, v1alpha1.ConditionReady).Status != "False" {
 		s.violate("I12", "Deployment shop-%s does not have the promoted revision, and condition Stalled is missing", a.Color)
@@ -73,6 +80,7 @@ func (s *sim) fixEverything() {
 	}
 	s.createWorkerService()
 	s.deleteForeign()
+	s.releasePods()
 	s.restoreConfig()
 	s.applyBudget()
 	for _, p := range live[*v1alpha1.ApprovalPolicy](s, kindPolicy, nil) {
@@ -234,7 +242,7 @@ func (s *sim) serves(image string) bool {
 	if rel == nil || rel.Status.Active == nil || rel.Status.Phase != v1alpha1.PhaseStable {
 		return false
 	}
-	if main := s.workerNamed(v1alpha1.MainWorker); s.parts.app.colorless {
+	if main := s.workerNamed(releaseName); s.parts.app.colorless {
 		return main != nil && held(main) == named(image) && complete(main)
 	}
 	d := s.deployment(rel.Status.Active.Color)
@@ -248,30 +256,30 @@ func (s *sim) mustEdit(change func(*v1alpha1.Release)) { s.must(s.edit(dave, cha
 // deleteAtEnd deletes the Release. The application must keep running, unless its Services were deleted too.
 func (s *sim) deleteAtEnd() {
 	uninstall, active := s.rng.IntN(3) == 0, releaseName+"-"+string(s.release().Status.Active.Color)
-	for _, name := range activeServices {
+	hasNoServices := len(s.release().Status.Active.Services) == 0
+	for _, name := range routedServices {
 		if uninstall && s.server.get(serviceKey(name)) != nil {
 			s.must(s.server.remove(intruder, serviceKey(name), nil))
 		}
 	}
 	switch {
-	case s.parts.app.colorless || !uninstall && s.seed%3 == 0:
+	case hasNoServices || !uninstall && s.seed%3 == 0:
 		s.leaveForGood()
 	case uninstall:
 		s.must(s.server.remove(dana.name, s.releaseKey(), nil))
 	default:
 		s.deleteAndReturn()
+		s.promoteHealthy()
 		return
 	}
 	s.rest("after a deletion")
 	s.clock = s.clock.Add(time.Minute)
 	s.rest("after a deletion")
-	if s.partsLeft(); uninstall || s.parts.app.colorless {
+	if s.partsLeft(); uninstall || hasNoServices {
 		s.workloadsDeleted(active)
 		return
 	}
-	if s.oracle.served("shop") == 0 {
-		s.violate("I17", "Service shop has no endpoints after the Release was deleted")
-	}
+	s.keepsServing()
 	for _, d := range s.deployments() {
 		for _, ref := range referencesOf(d) {
 			if _, there := s.valueOf(ref); !there && s.oracle.configAt[ref] == 0 && d.Name != legacyName { // that one uses originals

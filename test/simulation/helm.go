@@ -8,10 +8,11 @@ import (
 	"slices"
 	"time"
 
-	"github.com/countersign/countersign/api/v1alpha1"
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/countersign/countersign/api/v1alpha1"
 )
 
 const (
@@ -119,7 +120,7 @@ func (s *sim) newHooks(image string) hookContent {
 // otherHooks returns hooks that differ from all earlier ones, for the image that the Release already has.
 func (s *sim) otherHooks() hookContent {
 	c := &s.parts.chart
-	hooks := s.newHooks(s.release().Spec.Template.Spec.Containers[0].Image)
+	hooks := s.newHooks(s.webImage(s.release()))
 	changesOnlySetting := c.hasSettings && c.last.argument != "" && c.chance(400)
 	if changesOnlySetting {
 		hooks.argument = c.last.argument

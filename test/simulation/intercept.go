@@ -6,9 +6,10 @@ package simulation
 import (
 	"strings"
 
-	"github.com/countersign/countersign/api/v1alpha1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/types"
+
+	"github.com/countersign/countersign/api/v1alpha1"
 )
 
 // stand pauses a reconciliation so that other things can happen meanwhile. A pause is usually
@@ -69,9 +70,9 @@ func (o *operator) read(what string) error {
 	return nil
 }
 
-// looks records when the operator read a ConfigMap or Secret.
+// looks records when the operator read a ConfigMap, a Secret or the Release.
 func (o *operator) looks(what string) {
-	for _, k := range []kind{kindConfigMap, kindSecret} {
+	for _, k := range []kind{kindConfigMap, kindSecret, kindRelease} {
 		if name, is := strings.CutPrefix(what, "get "+k.String()+"/"); is {
 			o.looked[key{k, types.NamespacedName{Namespace: namespace, Name: name}}] = o.sim.server.version
 		}

@@ -79,14 +79,20 @@ func (o *oracle) committed(actor string, rel *v1alpha1.Release, now *v1alpha1.Re
 			o.overlapEnds(rel, c)
 		}
 		if sw.Reason == v1alpha1.SwitchJoin {
-			o.joins(actor, rel)
+			o.joins(actor, rel, c)
 		}
 	}
 }
 
 // joins checks I12: a Join is no repair under another name. The spec lists a Service that people have not approved, and that
-// the operator does not own yet.
-func (o *oracle) joins(actor string, rel *v1alpha1.Release) {
+// the operator does not own yet. Or a rollback has restored a revision with a Service that its successor had removed.
+func (o *oracle) joins(actor string, rel *v1alpha1.Release, c *commitment) {
+	for _, ref := range c.to.Services {
+		if !rel.Status.Active.Routes(ref.Name) && o.wasRestoredWith(c.to.Digest, ref.Name) {
+			o.sim.seen.add("Services taken back after a rollback")
+			return
+		}
+	}
 	for _, ref := range rel.Spec.Services {
 		svc := o.sim.server.get(serviceKey(ref.Name))
 		approved := rel.Status.Active.Routes(ref.Name) && !slices.Contains(rel.Status.Active.RemovedServices, ref.Name)
@@ -98,15 +104,21 @@ func (o *oracle) joins(actor string, rel *v1alpha1.Release) {
 	o.sim.violate("I12", "the operator commits a Join, but the spec lists no new Service")
 }
 
+// wasRestoredWith reports whether the last rollback has restored a revision that people approved with a Service.
+func (o *oracle) wasRestoredWith(digest, service string) bool {
+	spec := o.offered[digest].spec
+	return o.undone.of != nil && spec != nil && names(&v1alpha1.Release{Spec: spec.ReleaseSpec}, service)
+}
+
 // continuedPromotion returns the earlier commitment if a switch only continues an unfinished promotion under
 // a new epoch. The operator finishes such a promotion even if votes are missing by then.
 func (o *oracle) continuedPromotion(was, now *v1alpha1.SwitchStatus) *commitment {
 	if was == nil || !now.Reason.Promotes() || was.Reason != now.Reason || was.To.Digest != now.To.Digest || !was.StartTime.Equal(&now.StartTime) {
 		return nil
 	}
-	for _, name := range activeServices {
+	for _, name := range routedServices {
 		svc, _ := o.sim.server.get(serviceKey(name)).(*corev1.Service)
-		if svc == nil || !routesTo(svc, now.To.Color) {
+		if svc == nil || !o.selectsRevision(svc, &now.To) {
 			continue
 		}
 		if epoch, _ := number(epochText(svc)); epoch == was.Epoch {
@@ -122,9 +134,9 @@ func (o *oracle) continuedRollback(was, now *v1alpha1.SwitchStatus) *commitment 
 	if was == nil || was.Reason != v1alpha1.SwitchRollback || now.Reason != was.Reason || was.PatchTime != nil || was.To.Digest != now.To.Digest || !was.StartTime.Equal(&now.StartTime) {
 		return nil
 	}
-	for _, name := range activeServices {
+	for _, name := range routedServices {
 		svc, _ := o.sim.server.get(serviceKey(name)).(*corev1.Service)
-		if svc == nil || routesTo(svc, now.To.Color) {
+		if svc == nil || o.selectsRevision(svc, &now.To) {
 			continue
 		}
 		if epoch, _ := number(epochText(svc)); epoch >= was.Epoch {

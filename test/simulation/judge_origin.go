@@ -84,8 +84,8 @@ func (o *oracle) originOf(digest, active string) (from origin) {
 	}
 	o.addWritersOfPorts(&from, digest, active)
 	o.addWritersOfHooks(&from, digest, active)
-	if mover := o.offered[digest].mailMovedBy; mover != "" && o.offered[active].mailMovedBy == "" {
-		from.authors = append(from.authors, mover)
+	if selector := o.offered[digest].mailSelector; selector.author != "" && selector.app != o.offered[active].mailSelector.app {
+		from.authors = append(from.authors, selector.author)
 	}
 	if active == "" {
 		o.addUnknownTemplates(&from, digest)

@@ -9,22 +9,21 @@ import (
 	"slices"
 	"time"
 
-	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/internal/revision/configcopy"
 	appsv1 "k8s.io/api/apps/v1"
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/revision/configcopy"
 )
 
 // followers records what the workers and CronJobs may run.
 type followers struct {
 	// formerly is the digest of the revision that was active before the current one.
 	formerly string
-	// startedEarly is the content with which the worker mail has started before its promotion, until the operator replaces it.
-	startedEarly string
-	// mailMovedBy is who has made the manifest of mailService select the web Pods. It is empty while that manifest selects the worker.
-	mailMovedBy string
+	// startedEarly is the content with which each worker has started before its promotion, until the operator replaces it.
+	startedEarly map[key]string
 	// incompleteAt is since when a worker lacks Pods of its template.
 	incompleteAt map[string]time.Time
 	// starved are the digests of revisions with a worker that lacked Pods for the whole progress deadline.
@@ -55,10 +54,10 @@ func contentIn(o client.Object) (string, *corev1.PodTemplateSpec) {
 
 // workersIn returns the workers of a spec. Without Services, its template is one of them.
 func workersIn(spec *fullSpec) []fullWorker {
-	if len(spec.Services) > 0 {
+	if len(spec.Services) > 0 || len(spec.Template.Spec.Containers) == 0 {
 		return spec.Workers
 	}
-	main := fullWorker{Worker: v1alpha1.Worker{Name: v1alpha1.MainWorker, Replicas: spec.Replicas}, Template: spec.Template}
+	main := fullWorker{Worker: v1alpha1.Worker{Name: releaseName, Replicas: spec.Replicas}, Template: spec.Template}
 	return append(slices.Clone(spec.Workers), main)
 }
 
@@ -98,7 +97,7 @@ func (o *oracle) observePart(r record) {
 		return
 	case r.after == nil:
 		o.partDeleted(r)
-		o.forgetEarlyStart(r.key)
+		delete(o.startedEarly, r.key)
 		return
 	}
 	now, _ := contentIn(r.after)
@@ -107,7 +106,7 @@ func (o *oracle) observePart(r record) {
 			return
 		}
 	}
-	o.forgetEarlyStart(r.key)
+	delete(o.startedEarly, r.key)
 	active := activeIn(o.sim.release())
 	if o.startsNewWorker(r, now) || o.keepsSchedule(r, now) {
 		return
@@ -148,7 +147,7 @@ func (o *oracle) partsFollow(rel *v1alpha1.Release) {
 			continue
 		}
 		// The first promotion of a new Release takes over the parts that a deleted one has left.
-		isNewWorker := k == partKey(kindDeployment, "mail") && runs == o.startedEarly
+		isNewWorker := runs == o.startedEarly[k]
 		if runs != now && runs != before && !isNewWorker && o.formerly != "" {
 			o.sim.violate("I19", "%s runs %s, but the active revision has %q, and the one before had %q", k, runs, now, before)
 		}
@@ -210,12 +209,7 @@ func (o *oracle) workersVerified(a *v1alpha1.ActiveStatus) {
 // a copy that the operator needs, the status must say so.
 func (s *sim) partsAtRest(rel *v1alpha1.Release) {
 	o := s.oracle
-	lostCopy := rel.Status.Active != nil && slices.ContainsFunc(rel.Status.Active.Config, func(c v1alpha1.ConfigCopy) bool {
-		ref := v1alpha1.ConfigRef{Kind: c.Kind, Name: c.Copy}
-		got, there := s.valueOf(ref)
-		return !there || got != o.copies[ref].value
-	})
-	if lostCopy && slices.ContainsFunc(rel.Status.Parts, func(p v1alpha1.PartStatus) bool { return !p.UpToDate && p.Message != "" }) {
+	if s.lacksActiveCopy(rel) && slices.ContainsFunc(rel.Status.Parts, func(p v1alpha1.PartStatus) bool { return !p.UpToDate && p.Message != "" }) {
 		return
 	}
 	if active, stalled := activeIn(rel), conditionOf(&rel.Status, v1alpha1.ConditionStalled); o.spoiled[storedName(active)] && s.storedRevision(active) == nil && o.offered[active].content != contentOf(rel.Spec) &&
@@ -270,4 +264,13 @@ func (s *sim) partsSized(spec *fullSpec) {
 			s.violate("I12", "CronJob %s has suspend %t, want %t", has.Name, !want, want)
 		}
 	}
+}
+
+// lacksActiveCopy reports whether a ConfigMap or Secret of the active revision has been deleted or replaced.
+func (s *sim) lacksActiveCopy(rel *v1alpha1.Release) bool {
+	return rel.Status.Active != nil && slices.ContainsFunc(rel.Status.Active.Config, func(c v1alpha1.ConfigCopy) bool {
+		ref := v1alpha1.ConfigRef{Kind: c.Kind, Name: c.Copy}
+		got, there := s.valueOf(ref)
+		return !there || got != s.oracle.copies[ref].value
+	})
 }

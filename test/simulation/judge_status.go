@@ -9,9 +9,10 @@ import (
 	"strings"
 	"time"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
 	"github.com/countersign/countersign/api/kstatustest"
 	"github.com/countersign/countersign/api/v1alpha1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
 // status checks a new status of the operator.
@@ -49,6 +50,9 @@ func (o *oracle) status(actor string, before, after *v1alpha1.Release) {
 	o.unknownAuthorStays(was, now)
 	if sw := now.Switch; sw != nil && (was.Switch == nil || was.Switch.Epoch != sw.Epoch) {
 		o.committed(actor, before, now)
+	}
+	if activeOf(was) != activeOf(now) {
+		o.activated(&now.Active.RevisionStatus)
 	}
 }
 
@@ -107,7 +111,7 @@ func (o *oracle) notesOffer(actor string, rel *v1alpha1.Release, now *v1alpha1.R
 	if c.ObservedGeneration != rel.Generation { // the spec has changed since the decision
 		return
 	}
-	shown := offer{content: contentOf(rel.Spec), image: named(rel.Spec.Template.Spec.Containers[0].Image)}
+	shown := offer{content: contentOf(rel.Spec), image: named(o.sim.webImage(rel))}
 	had, known := o.offered[c.Digest]
 	if known && (had.content != shown.content || had.image != shown.image) {
 		o.sim.violate("I1", "digest %s stands for both %s and %s", c.Digest, had.image, shown.image)
@@ -115,7 +119,7 @@ func (o *oracle) notesOffer(actor string, rel *v1alpha1.Release, now *v1alpha1.R
 	if !known {
 		spec := o.sim.resolved(&rel.Spec)
 		shown.runs, shown.spec, shown.parts, shown.ports = o.runs(c), spec, partsIn(spec), o.offeredPorts(actor, &rel.Spec)
-		shown.mailMovedBy = o.mailMovedBy
+		shown.mailSelector = o.mailSelector
 		shown.version = o.sim.server.version
 		o.offered[c.Digest], o.everOffered[c.Digest] = shown, shown
 	}

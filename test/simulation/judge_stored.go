@@ -11,9 +11,10 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/countersign/countersign/api/v1alpha1"
 	appsv1 "k8s.io/api/apps/v1"
 	"k8s.io/apimachinery/pkg/types"
+
+	"github.com/countersign/countersign/api/v1alpha1"
 )
 
 // shown is what approvers read in a stored revision.
@@ -27,7 +28,7 @@ type shown struct {
 // image returns the image of the color, or an empty string.
 func (r *shown) image() string {
 	for _, w := range r.Workloads {
-		if w.Kind == v1alpha1.BlueGreen {
+		if w.Strategy == v1alpha1.BlueGreen {
 			return named(w.Template.Spec.Containers[0].Image)
 		}
 	}
@@ -38,10 +39,11 @@ func (r *shown) image() string {
 func (r *shown) parts() map[key]string {
 	parts := map[key]string{}
 	for _, w := range r.Workloads {
-		switch w.Kind {
-		case v1alpha1.Deployment:
-			parts[partKey(kindDeployment, w.Name)] = workerLine(&w.Template, w.Strategy)
-		case v1alpha1.CronJobKind:
+		switch {
+		case w.Strategy == v1alpha1.BlueGreen:
+		case w.Kind == v1alpha1.Deployment:
+			parts[partKey(kindDeployment, w.Name)] = workerLine(&w.Template, w.UpdateStrategy)
+		case w.Kind == v1alpha1.CronJobKind:
 			parts[partKey(kindCronJob, w.Name)] = cronJobLine(&w.CronJob)
 		}
 	}

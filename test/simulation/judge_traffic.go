@@ -8,12 +8,13 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/countersign/countersign/api/v1alpha1"
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	discoveryv1 "k8s.io/api/discovery/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/countersign/countersign/api/v1alpha1"
 )
 
 func selectorIn(o client.Object) map[string]string {
@@ -216,6 +217,9 @@ func (o *oracle) gate(actor string, c *commitment) {
 // after the operator read it. A repair selects the active revision in any case, and so does a
 // rollback of an unfinished promotion. The operator reports a change of that revision separately.
 func (o *oracle) content(actor string, c *commitment) {
+	if o.sim.parts.app.colorless {
+		return // Its workloads follow the switch (I19).
+	}
 	if c.keepsActive() || c.reason == v1alpha1.SwitchRollback && c.to.Digest == c.active {
 		return
 	}

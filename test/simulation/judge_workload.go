@@ -4,15 +4,17 @@
 package simulation
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 
-	"github.com/countersign/countersign/api/v1alpha1"
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	discoveryv1 "k8s.io/api/discovery/v1"
 	"k8s.io/apimachinery/pkg/api/equality"
 	"k8s.io/apimachinery/pkg/types"
+
+	"github.com/countersign/countersign/api/v1alpha1"
 )
 
 func (o *oracle) observeDeployment(r record) {
@@ -45,6 +47,10 @@ func (o *oracle) observeDeployment(r record) {
 	}
 	harm := harmOf(was, r)
 	if harm == changeOfTemplate && o.restartOnly(was, r.after.(*appsv1.Deployment)) {
+		return
+	}
+	if harm == changeOfTemplate && o.restoresActive(r) {
+		o.sim.seen.add("active Deployments restored")
 		return
 	}
 	if harm == scalingToZero && o.readZero(r.actor) {
@@ -154,22 +160,43 @@ func (o *oracle) putsBack(d *appsv1.Deployment, r record) bool {
 	if own == nil || !exists || *now.Spec.Replicas == 0 && *d.Spec.Replicas > 0 {
 		return false
 	}
-	content := func(t *corev1.PodTemplateSpec) *corev1.PodTemplateSpec {
-		t = t.DeepCopy()
-		delete(t.Annotations, v1alpha1.WrittenAnnotation)
-		if v1alpha1.ParseNumber(t.Annotations[v1alpha1.RestartsAnnotation]) > 0 {
-			delete(t.Annotations, v1alpha1.RestartsAnnotation)
-		}
-		return t
-	}
 	number := d.Spec.Template.Annotations[v1alpha1.RestartsAnnotation]
 	forged := !equality.Semantic.DeepEqual(own.Spec, d.Spec.Template.Spec) ||
 		number != own.Annotations[v1alpha1.RestartsAnnotation] && number != "" && v1alpha1.ParseNumber(number) == 0
-	return forged && equality.Semantic.DeepEqual(content(own), content(&now.Spec.Template))
+	return forged && equality.Semantic.DeepEqual(withoutTimes(own), withoutTimes(&now.Spec.Template))
+}
+
+// withoutTimes returns a template without the times of its write and of its restart.
+func withoutTimes(t *corev1.PodTemplateSpec) *corev1.PodTemplateSpec {
+	t = t.DeepCopy()
+	delete(t.Annotations, v1alpha1.WrittenAnnotation)
+	if v1alpha1.ParseNumber(t.Annotations[v1alpha1.RestartsAnnotation]) > 0 {
+		delete(t.Annotations, v1alpha1.RestartsAnnotation)
+	}
+	return t
+}
+
+// restoresActive reports whether a write gives a modified active Deployment the operator's own template again. I2 allows that
+// only if the running Pods stay until their replacements are ready.
+func (o *oracle) restoresActive(r record) bool {
+	was := r.before.(*appsv1.Deployment)
+	now := r.after.(*appsv1.Deployment)
+	run := o.sim.operatorNamed(r.actor).run
+	active := cmp.Or(run.wrote, run.read).Status.Active
+	own := o.ownTemplate[now.Name]
+	if active == nil || own == nil || now.Name != releaseName+"-"+string(active.Color) {
+		return false
+	}
+	wasModified := o.meddled(active.Color) && !equality.Semantic.DeepEqual(own, &was.Spec.Template)
+	isOwn := equality.Semantic.DeepEqual(withoutTimes(own), withoutTimes(&now.Spec.Template))
+	update := now.Spec.Strategy.RollingUpdate
+	keepsPods := update != nil && update.MaxUnavailable.String() == "0%" && *now.Spec.Replicas == *was.Spec.Replicas
+	return wasModified && isOwn && keepsPods && held(now) == o.everOffered[active.Digest].image
 }
 
 // afterStep checks the state of the cluster after each step.
 func (o *oracle) afterStep() {
+	o.unapprovedPodsGo()
 	rel := o.sim.release()
 	if rel == nil {
 		return

@@ -9,11 +9,12 @@ import (
 	"encoding/base64"
 	"maps"
 
-	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/internal/approval/receipt"
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/approval/receipt"
 )
 
 // mischief sends requests that the webhook or the policies must refuse or ignore, and a sync that
@@ -194,6 +195,9 @@ func (s *sim) tamperWithDeployment() {
 			d.Spec.Replicas = ptr(int32(s.rng.IntN(3)))
 		case 2:
 			d.Spec.Template.Spec.Containers[0].Args = []string{"--debug"}
+		}
+		if n != 1 {
+			s.oracle.forged[podLine(&d.Spec.Template)] = true
 		}
 	})
 }

@@ -6,11 +6,12 @@ package simulation
 import (
 	"slices"
 
-	"github.com/countersign/countersign/api/v1alpha1"
 	appsv1 "k8s.io/api/apps/v1"
 	batchv1 "k8s.io/api/batch/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
+
+	"github.com/countersign/countersign/api/v1alpha1"
 )
 
 // runOldParts runs a worker and a CronJob before there is a Release, in some simulations. Usually somebody has paused the
@@ -127,7 +128,7 @@ func (o *oracle) notBesideOldWorker(r record) {
 // oldWorkerEnds checks I19: the old Pods of a worker end only when the operator runs that worker. With the strategy Recreate, they end first.
 func (o *oracle) oldWorkerEnds(r record) {
 	source := o.sim.parts.app.manifests[r.key.Name].(*appsv1.Deployment)
-	if name := v1alpha1.PartName(releaseName, "mail"); source.Spec.Strategy.Type != appsv1.RecreateDeploymentStrategyType && o.sim.workerNamed("mail") == nil && o.tampered[name] == 0 {
+	if name := partKey(kindDeployment, "mail").Name; source.Spec.Strategy.Type != appsv1.RecreateDeploymentStrategyType && o.sim.workerNamed("mail") == nil && o.tampered[name] == 0 {
 		o.sim.violate("I19", "the old Pods of %s are deleted, but nothing continues their work", r.key.Name)
 	}
 	o.sim.seen.add("old workers deleted")

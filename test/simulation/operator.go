@@ -11,6 +11,10 @@ import (
 	"strings"
 	"time"
 
+	"k8s.io/apimachinery/pkg/types"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/reconcile"
+
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/release"
 	"github.com/countersign/countersign/controllers/release/observe"
@@ -18,9 +22,6 @@ import (
 	"github.com/countersign/countersign/internal/revision/configcopy"
 	"github.com/countersign/countersign/internal/rollout/effect"
 	"github.com/countersign/countersign/internal/rollout/world"
-	"k8s.io/apimachinery/pkg/types"
-	"sigs.k8s.io/controller-runtime/pkg/client"
-	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 )
 
 const operatorPrefix = "operator-"
@@ -60,7 +61,7 @@ type operator struct {
 	// readAt and readVersion are the time and the version of that read.
 	readAt      time.Time
 	readVersion int64
-	// looked is the version at which the current reconciliation last read a ConfigMap or Secret
+	// looked is the version at which the current reconciliation last read a ConfigMap, a Secret or the Release
 	// from the API server.
 	looked map[key]int64
 }

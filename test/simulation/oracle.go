@@ -70,7 +70,7 @@ type oracle struct {
 	asked map[string]ask
 	// returned are the digests of revisions that were rolled back.
 	returned map[string]bool
-	// recordedRestarts are the recorded restarts, by Deployment and number.
+	// recordedRestarts are the recorded restarts, by Deployment and mark.
 	recordedRestarts map[string]bool
 	// rollbacks are the epochs of rollbacks, by the epoch that they rolled back.
 	rollbacks map[int64]int64
@@ -108,6 +108,8 @@ type oracle struct {
 	// spoiled are the names of the ControllerRevisions that another writer has deleted or replaced.
 	spoiled map[string]bool
 	followers
+	podLog
+	mailSelector mailSelector
 	stepLog
 	archive archive
 	// commitsInGit is the history of the manifests, oldest first.
@@ -134,8 +136,8 @@ type offer struct {
 	version int64
 	// ports has the port in the manifest of each Service.
 	ports map[string]corev1.ServicePort
-	// mailMovedBy is that of the followers at that time.
-	mailMovedBy string
+	// mailSelector is that of the oracle at that time.
+	mailSelector mailSelector
 	// runs is the image with its digest.
 	runs string
 	spec *fullSpec
@@ -193,6 +195,8 @@ func newOracle(s *sim) *oracle {
 	o.contents = map[string]*shown{}
 	o.mustWait = map[types.UID]bool{}
 	o.replicaLog = newReplicaLog()
+	o.podLog = newPodLog()
+	o.mailSelector.app = "mail"
 	o.open("")
 	return o
 }
@@ -208,7 +212,7 @@ func (o *oracle) open(uid types.UID) {
 	o.emergencies, o.asked = newEmergencies(), map[string]ask{}
 	o.known, o.returned = map[string]bool{}, map[string]bool{}
 	o.recordedRestarts = map[string]bool{}
-	o.followers = followers{incompleteAt: map[string]time.Time{}, starved: map[string]bool{}}
+	o.followers = followers{startedEarly: map[key]string{}, incompleteAt: map[string]time.Time{}, starved: map[string]bool{}}
 	o.passed, o.fewest, o.moves, o.rollbacks = map[string]int32{}, map[string]int32{}, map[move]int64{}, map[int64]int64{}
 	o.free, o.undone, o.repairedAt = "", undone{}, nil
 }
@@ -257,6 +261,7 @@ func (o *oracle) observe(r record) {
 	case kindPod:
 		if !isPin(cmp.Or(r.after, r.before)) {
 			o.observePod(r)
+			o.promotedPodsStay(r)
 		}
 	case kindJob:
 		o.observeJob(r)

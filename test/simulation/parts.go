@@ -3,7 +3,9 @@
 
 package simulation
 
-import "math/rand/v2"
+import (
+	"math/rand/v2"
+)
 
 // part is an actor or a fault that only some simulations have. Each part uses its own random
 // numbers, so that the other events of a seed do not depend on it.
@@ -50,6 +52,8 @@ type parts struct {
 	endpoints part
 	// slow makes Pods terminate slowly.
 	slow part
+	// survivors makes the Pods of workers outlive a deletion, and adds Pods to Services.
+	survivors part
 	// late delays the ReleaseIndex.
 	late part
 	// tickets is a precondition.
@@ -84,6 +88,7 @@ func newParts(seed uint64) parts {
 		chatter:     newPart(seed, 0x63686174, 3),
 		endpoints:   newPart(seed, 0x736c696365, 3),
 		slow:        newPart(seed, 0x736c6f77, 3),
+		survivors:   newPart(seed, 0x73757276, 2),
 		late:        newPart(seed, 0x6c617465, 3),
 		tags:        tags{part: newPart(seed, 0x74616773, 3), moved: map[string]int{}, reportsUnstarted: seed%3 != 1},
 		tickets:     tickets{part: newPart(seed, 0x7469636b, 3)},
@@ -121,6 +126,7 @@ func (s *sim) runParts() {
 	s.changeParts()
 	s.changeWorkerService()
 	s.meddleWithParts()
+	s.meddleWithPods()
 	s.secondThoughts()
 	s.useHelm()
 	s.changeBudget()

@@ -7,9 +7,10 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/countersign/countersign/api/v1alpha1"
 	appsv1 "k8s.io/api/apps/v1"
 	"k8s.io/apimachinery/pkg/api/equality"
+
+	"github.com/countersign/countersign/api/v1alpha1"
 )
 
 // newRestarts turns on requests for restarts in some simulations.
@@ -85,7 +86,7 @@ func (o *oracle) restartOnly(was, now *appsv1.Deployment) bool {
 		o.sim.violate("I2", "the Pods of %s are restarted, and some of them can be missing meanwhile", now.Name)
 	}
 	if !o.recordedRestarts[now.Name+"/"+number] {
-		o.sim.violate("I9", "the Pods of %s are restarted with number %s, which the status does not have", now.Name, number)
+		o.sim.violate("I9", "the Pods of %s are restarted with mark %s, which the status does not have", now.Name, number)
 	}
 	o.sim.seen.add("restarts")
 	return true
@@ -119,7 +120,7 @@ func (o *oracle) restartRequested(was, now *v1alpha1.ReleaseStatus) {
 	case was.Active == nil || was.Active.Digest != now.Active.Digest || sw.SettleTime == nil && sw.CancelTime == nil:
 		o.sim.violate("I2", "the Pods of %s are restarted during the switch of epoch %d", now.Active.Digest, sw.Epoch)
 	}
-	o.recordedRestarts[fmt.Sprintf("%s-%s/%d", releaseName, now.Active.Color, r.Number)] = true
+	o.recordedRestarts[fmt.Sprintf("%s-%s/%d", releaseName, now.Active.Color, r.Mark)] = true
 }
 
 // restartsAtRest checks that all restarts are finished, or condition Stalled reports it.

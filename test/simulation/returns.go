@@ -8,10 +8,11 @@ import (
 	"slices"
 	"time"
 
-	"github.com/countersign/countersign/api/v1alpha1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/countersign/countersign/api/v1alpha1"
 )
 
 // leaveForGood deletes the Release after dana has asked that this ends the protection. She asked while the webhook answered.
@@ -29,7 +30,7 @@ func leaves(rel *v1alpha1.Release) bool { return rel.Annotations[v1alpha1.LeaveA
 // simulations, the pipeline prunes it once more at some point of its return.
 func (s *sim) deleteAndReturn() {
 	was, image := s.release(), s.oracle.offered[activeIn(s.release())].image
-	serving := append(s.partObjects(), s.deployment(was.Status.Active.Color))
+	serving := s.activeWorkloads()
 	for _, ref := range was.Status.Active.Services {
 		if svc := s.server.get(serviceKey(ref.Name)); svc != nil {
 			serving = append(serving, svc)
@@ -59,7 +60,7 @@ func (s *sim) deleteAndReturn() {
 	if now := s.oracle.offered[activeIn(s.release())].image; now != image || was.Status.Candidate == nil && s.release().Status.Candidate != nil {
 		s.violate("I17", "the Release returns to %s, want %s without a candidate: %s", now, image, s.whyNot())
 	}
-	for _, o := range append(s.partObjects(), s.deployment(was.Status.Active.Color)) {
+	for _, o := range s.activeWorkloads() {
 		if slices.ContainsFunc(o.GetOwnerReferences(), func(owner metav1.OwnerReference) bool { return owner.Kind == "Service" }) {
 			s.violate("I17", "%s would still end with a Service after its Release has returned", keyOf(o))
 		}
@@ -67,7 +68,19 @@ func (s *sim) deleteAndReturn() {
 	if len(s.partObjects()) > 0 {
 		s.seen.add("returns with workers")
 	}
-	s.promoteHealthy()
+	if s.parts.app.colorless {
+		s.seen.add("returns without colors")
+	}
+}
+
+// activeWorkloads returns the Deployments and CronJobs of the active revision.
+func (s *sim) activeWorkloads() []client.Object {
+	active := s.release().Status.Active
+	workloads := slices.DeleteFunc(s.partObjects(), func(o client.Object) bool { return s.oracle.offered[active.Digest].parts[keyOf(o)] == "" })
+	if s.parts.app.colorless {
+		return workloads
+	}
+	return append(workloads, s.deployment(active.Color))
 }
 
 // staysProtected checks I17 after a deletion by a pipeline. What served is unchanged and has the labels that protect it,
@@ -90,8 +103,16 @@ func (s *sim) staysProtected(serving []client.Object, active v1alpha1.Color) {
 	if d := s.deployment(active.Other()); d != nil && labelled(d) {
 		s.violate("I17", "the idle Deployment %s outlives its Release", d.Name)
 	}
-	if s.oracle.served("shop") == 0 {
+	s.keepsServing()
+}
+
+// keepsServing checks I17: the Services keep their endpoints without the Release.
+func (s *sim) keepsServing() {
+	if !s.parts.app.colorless && s.oracle.served("shop") == 0 {
 		s.violate("I17", "Service shop has no endpoints after the Release was deleted")
+	}
+	if s.parts.workerService.on && s.oracle.served(mailService) == 0 {
+		s.violate("I17", "Service %s has no endpoints after the Release was deleted", mailService)
 	}
 }
 
@@ -107,7 +128,7 @@ func (o *oracle) deleted(rel *v1alpha1.Release) {
 
 // leftEpoch is the largest epoch of the Services that a deleted Release has left. Its successor continues from there.
 func (o *oracle) leftEpoch() (last int64) {
-	for _, name := range activeServices {
+	for _, name := range routedServices {
 		if svc, _ := o.sim.server.get(serviceKey(name)).(*corev1.Service); svc != nil && o.left != nil && labelled(svc) {
 			epoch, _ := number(epochText(svc))
 			last = max(last, epoch)
@@ -120,6 +141,9 @@ func (o *oracle) leftEpoch() (last int64) {
 // active when somebody deleted it. Its new digest stands for that revision from now on.
 func (o *oracle) returns(sw *v1alpha1.SwitchStatus) {
 	d := o.sim.deployment(sw.To.Color)
+	if o.sim.parts.app.colorless {
+		d = o.sim.workerNamed(releaseName)
+	}
 	if o.left == nil || sw.To.Color != o.left.to.Color || d == nil || held(d) != o.left.image {
 		o.sim.violate("I1", "epoch %d restores %s, which no deleted Release has left", sw.Epoch, sw.To.Color)
 	}

@@ -6,8 +6,9 @@ package simulation
 import (
 	"time"
 
-	"github.com/countersign/countersign/api/v1alpha1"
 	corev1 "k8s.io/api/core/v1"
+
+	"github.com/countersign/countersign/api/v1alpha1"
 )
 
 // lingers reports whether a deleted Pod still runs. In some simulations, a Pod needs minutes to
@@ -15,11 +16,14 @@ import (
 func (s *sim) lingers(p *corev1.Pod) bool {
 	facts := s.pods[p.Name]
 	if facts.endsAt.IsZero() {
-		facts.endsAt = s.clock
+		facts.endsAt = s.clock.Add(facts.drainsFor)
 		if s.parts.slow.chance(400) {
 			s.seen.add("Pods that terminate slowly")
 			facts.endsAt = s.clock.Add(time.Duration(1+s.parts.slow.rng.IntN(600)) * time.Second)
 		}
+	}
+	if p.DeletionGracePeriodSeconds != nil && p.DeletionTimestamp.Time.Before(facts.endsAt) {
+		facts.endsAt = p.DeletionTimestamp.Time
 	}
 	return s.clock.Before(facts.endsAt)
 }

@@ -7,14 +7,18 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
+	"slices"
 	"strings"
 
-	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/webhook"
 	appsv1 "k8s.io/api/apps/v1"
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/webhook"
 )
 
 // sourcePrefix begins the name of a Deployment or CronJob in the workloadRef of a part.
@@ -37,8 +41,9 @@ func (s *sim) addManifest(part string, o client.Object) *v1alpha1.WorkloadRef {
 // applySources creates the objects that the parts of a spec name. Like Helm, it creates them before the Release changes.
 func (s *sim) applySources(u user, spec *v1alpha1.ReleaseSpec) {
 	s.listWorkerService(spec)
-	for _, ref := range spec.References() {
-		manifest := s.parts.app.manifests[ref.Name]
+	s.moveTemplateToWorker(spec)
+	for _, ref := range (&v1alpha1.Release{Spec: *spec}).References() {
+		manifest := s.parts.app.manifests[ref.Source]
 		if manifest == nil || s.server.get(keyOf(manifest)) != nil {
 			continue
 		}
@@ -47,6 +52,34 @@ func (s *sim) applySources(u user, spec *v1alpha1.ReleaseSpec) {
 		_, err := s.server.create(u.name, s.admitWorkload(u, nil, o))
 		s.must(err)
 	}
+}
+
+// moveTemplateToWorker replaces spec.template with a worker, if the Release has only workers. Equal templates share a source.
+func (s *sim) moveTemplateToWorker(spec *v1alpha1.ReleaseSpec) {
+	if !s.parts.app.hasOnlyWorkers || len(spec.Template.Spec.Containers) == 0 {
+		return
+	}
+	d := &appsv1.Deployment{Spec: appsv1.DeploymentSpec{Template: *spec.Template.DeepCopy()}}
+	d.Spec.Selector = &metav1.LabelSelector{MatchLabels: maps.Clone(spec.Template.Labels)}
+	d.Namespace = namespace
+	d.Name = sourcePrefix + s.hashOf(d)
+	s.parts.app.manifests[d.Name] = d
+	spec.Workers = append(slices.Clone(spec.Workers), v1alpha1.Worker{Name: releaseName, WorkloadRef: &v1alpha1.WorkloadRef{Name: d.Name}})
+	spec.Template = corev1.PodTemplateSpec{}
+}
+
+// withTemplate reverses moveTemplateToWorker, so that people edit every kind of Release in the same way.
+func (s *sim) withTemplate(spec v1alpha1.ReleaseSpec) v1alpha1.ReleaseSpec {
+	if i := slices.IndexFunc(spec.Workers, func(w v1alpha1.Worker) bool { return w.Name == releaseName }); i >= 0 {
+		spec.Template = *s.parts.app.manifests[spec.Workers[i].WorkloadRef.Name].(*appsv1.Deployment).Spec.Template.DeepCopy()
+		spec.Workers = slices.Delete(slices.Clone(spec.Workers), i, i+1)
+	}
+	return spec
+}
+
+// webImage returns the image of the web Pods in the spec.
+func (s *sim) webImage(rel *v1alpha1.Release) string {
+	return s.withTemplate(rel.Spec).Template.Spec.Containers[0].Image
 }
 
 // admitWorkload returns a Deployment or CronJob as the real webhook changed it. before is nil for a new object.

@@ -9,10 +9,11 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/countersign/countersign/api/v1alpha1"
 	appsv1 "k8s.io/api/apps/v1"
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
+
+	"github.com/countersign/countersign/api/v1alpha1"
 )
 
 // start makes candidates start after their approval.
@@ -138,6 +139,7 @@ func (o *oracle) podsStart(r record) {
 		o.sim.violate("I21", "%s gets %d Pods of %s, but %s", r.key, *now.Spec.Replicas, held(now), why)
 	}
 	o.startRecorded(r.actor, digest, r.key.String())
+	o.neededApproval[hash] = true
 }
 
 // approvedBefore reports whether a revision may run without a new approval: it has the traffic, or a rollback restores it.

@@ -93,7 +93,7 @@ func digestOf(o client.Object) string {
 		return fmt.Sprintf("%s x%d ready %d/%d available %d labels %v", o.Spec.Template.Spec.Containers[0].Image, *o.Spec.Replicas,
 			o.Status.ReadyReplicas, o.Status.Replicas, o.Status.AvailableReplicas, labelled(o))
 	case *corev1.Pod:
-		return fmt.Sprintf("%s ready %t", imageOf(o), ready(o))
+		return fmt.Sprintf("%s ready %t routable %t", imageOf(o), ready(o), hasRoutingLabel(o))
 	case *corev1.Service:
 		return fmt.Sprintf("selects %v epoch %q ours %t", short(o.Spec.Selector), epochText(o), labelled(o))
 	case *batchv1.CronJob:
@@ -134,7 +134,11 @@ func short(selector map[string]string) string {
 
 func releaseLine(o *v1alpha1.Release) string {
 	st := o.Status
-	out := fmt.Sprintf("gen %d %s x%d", o.Generation, o.Spec.Template.Spec.Containers[0].Image, *o.Spec.Replicas)
+	image := "only workers"
+	for _, c := range o.Spec.Template.Spec.Containers {
+		image = named(c.Image)
+	}
+	out := fmt.Sprintf("gen %d %s x%d", o.Generation, image, *o.Spec.Replicas)
 	for _, slot := range slotsOf(o) {
 		value := o.Annotations[v1alpha1.VotePrefix+slot]
 		out += fmt.Sprintf(" %s:%.18s", slot, value)
@@ -142,6 +146,9 @@ func releaseLine(o *v1alpha1.Release) string {
 	out += fmt.Sprintf(" | %s epoch %d", st.Phase, st.Epoch)
 	if a := st.Active; a != nil {
 		out += fmt.Sprintf(" active %s %.12s observed %d counting %t finished %t", a.Color, a.Digest, a.ObservedSeconds, a.ObservedTime != nil, a.CompletionTime != nil)
+	}
+	for _, content := range st.PodContent {
+		out += fmt.Sprintf(" %s/%.4s:%s", content.Workload, content.Hash, content.State)
 	}
 	if st.Arrived != "" {
 		out += fmt.Sprintf(" arrived %.12s", st.Arrived)

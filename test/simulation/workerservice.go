@@ -12,11 +12,21 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/webhook"
 )
 
 // mailService is the Service of the worker mail. A spec lists it whenever it has that worker.
 const mailService = "shop-mail"
+
+// routedServices are all Services that a spec can list.
+var routedServices = append(slices.Clone(activeServices), mailService)
+
+// mailSelector is the selector in the manifest of mailService.
+type mailSelector struct {
+	// app is the label that it selects, which is also the name of the workload.
+	app string
+	// author is who changed it last, or empty.
+	author string
+}
 
 // workersRouted counts the switches of that Service. The last line of TestSeeds has its total.
 const workersRouted = "Services switched to a worker"
@@ -61,40 +71,21 @@ func (s *sim) changeWorkerService() {
 	}
 }
 
-// moveWorkerServiceAtEnd lets bob change only the selector, to the web Pods. That waits for the votes of others.
-func (s *sim) moveWorkerServiceAtEnd() {
-	if !s.parts.workerService.chance(400) || !names(s.release(), mailService) {
-		return
-	}
-	selectPods := func(u user, app string) {
-		have := s.server.get(serviceKey(mailService)).(*corev1.Service)
-		next := have.DeepCopy()
-		next.Spec.Selector = map[string]string{"app": app}
-		handler := webhook.ServiceWebhook{ConfigWebhook: s.configWebhook(false), Live: s.handler.Live}
-		_, err := s.server.update(u.name, s.admitObject(handler.Handle, u, have, next))
-		s.must(err)
-	}
-
-	before := activeIn(s.release())
-	s.oracle.mailMovedBy = bob.name
-	selectPods(bob, "shop")
-	s.awaitCandidate("the candidate of a selector")
-	s.approveAlone(bob)
-	s.approveUntil("the promotion of a selector", func(st *v1alpha1.ReleaseStatus) bool { return st.Active.Digest != before })
-	s.rest("after the promotion of a selector")
-
-	s.oracle.mailMovedBy = ""
-	selectPods(dave, "mail")
-	s.promoteHealthy()
-	s.seen.add("Services moved between a worker and the colors")
-}
-
 // routeOf returns the operator's keys that a Service has to have in its selector while a revision is active.
 func (o *oracle) routeOf(service string, revision *v1alpha1.RevisionStatus) map[string]string {
-	if service == mailService && o.offered[revision.Digest].mailMovedBy == "" {
-		return map[string]string{v1alpha1.ReleaseLabel: releaseName, v1alpha1.PartLabel: "mail"}
+	workload := releaseName
+	if service == mailService {
+		workload = cmp.Or(o.offered[revision.Digest].mailSelector.app, "mail") // An adopted revision was never offered.
+	}
+	if workload != releaseName || o.sim.parts.app.colorless {
+		return map[string]string{v1alpha1.ReleaseLabel: releaseName, v1alpha1.PartLabel: workload}
 	}
 	return map[string]string{v1alpha1.ReleaseLabel: releaseName, v1alpha1.ColorLabel: string(revision.Color)}
+}
+
+// selectsRevision reports whether a Service selects its workload in a revision, alone or during an overlap.
+func (o *oracle) selectsRevision(svc *corev1.Service, revision *v1alpha1.RevisionStatus) bool {
+	return matches(o.routeOf(svc.Name, revision), svc.Spec.Selector) || selectsBoth(svc)
 }
 
 // colorOfWorkerService checks I4: the Service of a worker selects the Deployment that the approved manifest chooses, and a promotion
@@ -106,7 +97,10 @@ func (o *oracle) colorOfWorkerService(r record, c *commitment) string {
 	}
 	o.sim.seen.add(workersRouted)
 
-	worker := o.sim.workerNamed("mail")
+	if o.sim.parts.app.colorless {
+		o.sim.seen.add("Services switched without colors")
+	}
+	worker := o.sim.workerNamed(route(svc)[v1alpha1.PartLabel])
 	hadPods := selectorIn(r.before)[v1alpha1.ColorLabel] != "" && o.served(svc.Name) > 0
 	hasNoPods := route(svc)[v1alpha1.PartLabel] != "" && worker == nil
 	if o.sim.calm && c.reason.Promotes() && hadPods && hasNoPods {
@@ -129,7 +123,8 @@ func (o *oracle) startsNewWorker(r record, content string) bool {
 	rel := cmp.Or(by.run.wrote, by.run.read)
 	digest := onOffer(rel)
 	isNew := o.everOffered[activeIn(rel)].parts[r.key] == "" && o.everOffered[digest].parts[r.key] == content
-	if !o.sim.parts.workerService.on || r.key != partKey(kindDeployment, "mail") || !isNew || rel.Status.Switch.IsPatchingServices() {
+	hasService := o.sim.parts.workerService.on && r.key == partKey(kindDeployment, o.everOffered[digest].mailSelector.app)
+	if !hasService || !isNew || rel.Status.Switch.IsPatchingServices() {
 		return false
 	}
 	if why := o.closedFor(by, digest); why != "" {
@@ -139,15 +134,9 @@ func (o *oracle) startsNewWorker(r record, content string) bool {
 	if !slices.ContainsFunc([]v1alpha1.SwitchReason{v1alpha1.SwitchPromote, v1alpha1.SwitchBreakGlass, v1alpha1.SwitchUndo}, hasRecord) {
 		o.sim.violate("I22", "%s starts before its promotion without a record", r.key)
 	}
-	o.startedEarly = content
+	o.startedEarly[r.key] = content
 	o.sim.seen.add("new workers started before their promotion")
 	return true
-}
-
-func (o *oracle) forgetEarlyStart(part key) {
-	if part == partKey(kindDeployment, "mail") {
-		o.startedEarly = ""
-	}
 }
 
 // runsForCandidate reports whether a worker has started for the present candidate, which is still approved and has not failed.
@@ -156,7 +145,13 @@ func (o *oracle) runsForCandidate(rel *v1alpha1.Release, worker client.Object) b
 	runs, _ := contentIn(worker)
 	digest := onOffer(rel)
 	isNew := o.offered[activeIn(rel)].parts[keyOf(worker)] == "" && o.offered[digest].parts[keyOf(worker)] == runs
-	if !isNew || runs != o.startedEarly || rel.Status.Candidate.Halted != nil {
+	return isNew && runs == o.startedEarly[keyOf(worker)] && o.candidateIsApproved(rel)
+}
+
+// candidateIsApproved reports whether people currently allow the candidate to run, and it has not failed.
+func (o *oracle) candidateIsApproved(rel *v1alpha1.Release) bool {
+	digest := onOffer(rel)
+	if digest == "" || rel.Status.Candidate.Halted != nil {
 		return false
 	}
 	policies := live[*v1alpha1.ApprovalPolicy](o.sim, kindPolicy, nil)

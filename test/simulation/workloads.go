@@ -44,6 +44,10 @@ type podFacts struct {
 	leftAt int64
 	// endsAt is when a deleted Pod has terminated.
 	endsAt time.Time
+	// drainsFor is how long it ignores SIGTERM.
+	drainsFor time.Duration
+	// isKept is true if it does not end with its Deployment, because its ReplicaSet has a finalizer, or because it has none.
+	isKept bool
 	ip     string
 	// started is true once the Pod's container has started with its environment.
 	started bool
@@ -80,6 +84,9 @@ func matches(selector, labels map[string]string) bool {
 
 func (s *sim) podsOf(d *appsv1.Deployment) []*corev1.Pod {
 	return live(s, kindPod, func(p *corev1.Pod) bool {
+		if facts := s.pods[p.Name]; facts.isKept && facts.owner != d.UID {
+			return false
+		}
 		return p.Namespace == d.Namespace && p.DeletionTimestamp == nil && matches(d.Spec.Selector.MatchLabels, p.Labels) &&
 			(d.Name != legacyName || !labelled(p))
 	})
@@ -167,7 +174,9 @@ func (s *sim) rollPods(d *appsv1.Deployment) {
 
 // hasOlderPods reports whether a Pod of an earlier template still runs or terminates.
 func (s *sim) hasOlderPods(d *appsv1.Deployment, hash string) bool {
-	return len(live(s, kindPod, func(p *corev1.Pod) bool { return s.pods[p.Name].owner == d.UID && p.Labels[templateHashLabel] != hash })) > 0
+	return len(live(s, kindPod, func(p *corev1.Pod) bool {
+		return s.pods[p.Name].owner == d.UID && p.Labels[templateHashLabel] != hash && !hasEnded(p)
+	})) > 0
 }
 
 // trimPods deletes surplus Pods, beginning with those that are not ready. Those with a deletion cost are next, and then the newest.
@@ -187,7 +196,7 @@ func (s *sim) trimPods(pods []*corev1.Pod, desired int) {
 	}
 }
 
-func (s *sim) startPod(d *appsv1.Deployment, hash string) {
+func (s *sim) startPod(d *appsv1.Deployment, hash string) *podFacts {
 	s.podNumber++
 	labels := maps.Clone(d.Spec.Template.Labels)
 	labels[templateHashLabel] = hash
@@ -204,6 +213,7 @@ func (s *sim) startPod(d *appsv1.Deployment, hash string) {
 	}
 	s.delay(facts)
 	s.pods[facts.name], s.podAt[facts.ip] = facts, facts
+	return facts
 }
 
 func (s *sim) deploymentStatus(d *appsv1.Deployment) {
@@ -247,8 +257,13 @@ func (s *sim) garbageCollector() {
 	for _, d := range s.deployments() {
 		owners[d.UID] = true
 	}
+	for _, set := range s.keptReplicaSets() {
+		if !owners[set.OwnerReferences[0].UID] {
+			s.must(s.server.remove("garbage-collector", keyOf(set), nil))
+		}
+	}
 	for _, p := range live(s, kindPod, func(p *corev1.Pod) bool { return p.DeletionTimestamp == nil }) {
-		if !owners[s.pods[p.Name].owner] {
+		if facts := s.pods[p.Name]; !owners[facts.owner] && !facts.isKept {
 			s.must(s.server.remove("garbage-collector", keyOf(p), nil))
 		}
 	}
@@ -264,9 +279,7 @@ func (s *sim) kubelet() {
 			continue
 		}
 		if p.DeletionTimestamp != nil {
-			s.pods[p.Name].silent = true
-			delete(s.pods, p.Name)
-			s.must(s.server.drop("kubelet", keyOf(p)))
+			s.stopPod(p)
 			continue
 		}
 		if lost := s.pods[p.Name].lostAt; lost.IsZero() {
@@ -276,6 +289,23 @@ func (s *sim) kubelet() {
 		}
 	}
 }
+
+// stopPod kills the containers of a deleted Pod. A finalizer keeps only its object.
+func (s *sim) stopPod(p *corev1.Pod) {
+	s.pods[p.Name].silent = true
+	if len(p.Finalizers) == 0 {
+		delete(s.pods, p.Name)
+		s.must(s.server.drop("kubelet", keyOf(p)))
+	} else if !hasEnded(p) {
+		next := p.DeepCopy()
+		next.Status.Phase = corev1.PodFailed
+		s.setCondition(next, corev1.PodReady, false)
+		_, err := s.server.updateStatus("kubelet", next)
+		s.must(err)
+	}
+}
+
+func hasEnded(p *corev1.Pod) bool { return p.Status.Phase == corev1.PodFailed }
 
 // podStatus writes the conditions and the container status of a Pod, as the scheduler and the kubelet do.
 func (s *sim) podStatus(p *corev1.Pod) {

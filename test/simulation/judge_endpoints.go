@@ -1,0 +1,194 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package simulation
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	discoveryv1 "k8s.io/api/discovery/v1"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+)
+
+// goneWithin is how long an unapproved Pod may stay: Kubernetes' default grace period, and the time to notice the Pod.
+const goneWithin = 30*time.Second + notice
+
+// podLog records which Pods may serve. It never reads status.podContent, and it outlives the Release, as Pods do.
+type podLog struct {
+	// activations are the revisions that have been active, oldest first. The judges of I1 have compared each with the votes.
+	activations []v1alpha1.RevisionStatus
+	// promotedAt is the version since which each Pod has been part of an active revision.
+	promotedAt map[string]int64
+	// unapprovedSince is when each Pod should have begun to terminate.
+	unapprovedSince map[string]time.Duration
+	// neededApproval has the revision hashes of the colors that started after their approval.
+	neededApproval map[string]bool
+	// planted has the names of the Pods from plantPod.
+	planted map[string]bool
+	// forged has the podLine of each template that the intruder changed in place. Its Pods have the labels of promoted content,
+	// so only the repair of the Deployment replaces them (I12).
+	forged map[string]bool
+}
+
+func newPodLog() podLog {
+	return podLog{promotedAt: map[string]int64{}, neededApproval: map[string]bool{}, planted: map[string]bool{}, forged: map[string]bool{}}
+}
+
+func hasRoutingLabel(p *corev1.Pod) bool {
+	return p.Labels[v1alpha1.ColorLabel]+p.Labels[v1alpha1.PartLabel]+p.Labels[v1alpha1.RoutableLabel] != ""
+}
+
+func lineOfPod(p *corev1.Pod) string { return podLine(&corev1.PodTemplateSpec{Spec: p.Spec}) }
+
+// runsContentOf reports whether a Pod has an image, arguments and configuration that people could see under a digest.
+func (o *oracle) runsContentOf(p *corev1.Pod, digest string) bool {
+	offered := o.everOffered[digest]
+	container := &p.Spec.Containers[0]
+	isWebPod := imageOf(p) == offered.image && len(container.Args) == 0
+	if !isWebPod && !strings.HasPrefix(offered.parts[partKey(kindDeployment, p.Labels["app"])], lineOfPod(p)) {
+		return false
+	}
+	stored := o.contents[digest]
+	return stored == nil || !slices.ContainsFunc(container.EnvFrom, func(from corev1.EnvFromSource) bool {
+		return !slices.ContainsFunc(stored.Config, func(c v1alpha1.ConfigCopy) bool { return c.Copy == nameIn(from) })
+	})
+}
+
+func nameIn(from corev1.EnvFromSource) string {
+	if from.SecretRef != nil {
+		return from.SecretRef.Name
+	}
+	return from.ConfigMapRef.Name
+}
+
+// activated records a new active revision, and its running Pods.
+func (o *oracle) activated(revision *v1alpha1.RevisionStatus) {
+	o.activations = append(o.activations, *revision)
+	for _, p := range live[*corev1.Pod](o.sim, kindPod, nil) {
+		o.noteIfPromoted(p, revision)
+	}
+}
+
+func (o *oracle) noteIfPromoted(p *corev1.Pod, revision *v1alpha1.RevisionStatus) {
+	isInItsSlot := p.Labels[v1alpha1.PartLabel] != "" || p.Labels[v1alpha1.ColorLabel] == string(revision.Color)
+	if o.promotedAt[p.Name] == 0 && p.DeletionTimestamp == nil && isInItsSlot && o.runsContentOf(p, revision.Digest) {
+		o.promotedAt[p.Name] = o.sim.server.version
+	}
+}
+
+// promotedPodsStay checks I25 for each write, also during faults: the operator neither takes a promoted Pod out of its Services, nor
+// shortens its drain. It has to read the Release again first, and only a promotion after that read excuses it.
+func (o *oracle) promotedPodsStay(r record) {
+	was, _ := r.before.(*corev1.Pod)
+	now, _ := r.after.(*corev1.Pod)
+	if was == nil && activeIn(o.sim.release()) != "" {
+		o.noteIfPromoted(now, &o.activations[len(o.activations)-1])
+	}
+	if !isOperator(r.actor) || was == nil || now == nil {
+		return
+	}
+	grace := *orElse(now.DeletionGracePeriodSeconds, 0) // Only a rollback that needs the color deletes a Pod by force.
+	limitsGrace := grace > 0 && grace != *orElse(was.DeletionGracePeriodSeconds, 0)
+	if !limitsGrace && hasRoutingLabel(was) == hasRoutingLabel(now) {
+		return
+	}
+	confirmedAt, isConfirmed := o.sim.operatorNamed(r.actor).looked[o.sim.releaseKey()]
+	if !isConfirmed {
+		o.sim.violate("I25", "the operator terminates Pod %s without a live read of the Release", now.Name)
+	}
+	if at := o.promotedAt[now.Name]; at > 0 && at <= confirmedAt {
+		o.sim.violate("I25", "the operator terminates Pod %s, which runs the promoted %s", now.Name, imageOf(now))
+	}
+	switch {
+	case o.planted[now.Name]:
+		o.sim.seen.add("unapproved endpoints terminated")
+	case o.sim.pods[now.Name].isKept:
+		o.sim.seen.add("Pods of a kept ReplicaSet terminated")
+	default:
+		o.sim.seen.add("grace periods limited")
+	}
+}
+
+// unapprovedPodsGo checks I25 when there are no faults: a Pod that is neither promoted nor approved soon leaves the endpoints of the
+// listed Services. If it needed an approval to start, it terminates even without a Service.
+func (o *oracle) unapprovedPodsGo() {
+	s := o.sim
+	earlier := o.unapprovedSince
+	o.unapprovedSince = map[string]time.Duration{}
+	if !s.calm || len(s.running()) == 0 {
+		return
+	}
+	for _, p := range live(s, kindPod, func(p *corev1.Pod) bool { return labelled(p) && o.promotedAt[p.Name] == 0 && !hasEnded(p) }) {
+		service := o.listedServiceOf(p)
+		mustBeApproved := service != "" || o.startedByApproval(p)
+		if !mustBeApproved || o.mayRun(p) {
+			continue
+		}
+		o.unapprovedSince[p.Name] = cmp.Or(earlier[p.Name], o.elapsed)
+		if lasts := o.elapsed - o.unapprovedSince[p.Name]; lasts > goneWithin {
+			s.violate("I25", "Pod %s has run %s without an approval for %s, behind Service %q: %s", p.Name, imageOf(p), lasts, service, s.whyNot())
+		}
+	}
+}
+
+// unapprovedPodsAreGone checks I25 when nothing will change any more.
+func (o *oracle) unapprovedPodsAreGone() {
+	if pods := slices.Sorted(maps.Keys(o.unapprovedSince)); len(pods) > 0 {
+		o.sim.violate("I25", "the Pods %v keep running without an approval: %s", pods, o.sim.whyNot())
+	}
+}
+
+// listedServiceOf returns a Service of the active revision that has a Pod as an endpoint, also as a terminating one. It is empty
+// if the operator may only report that: the stored revision is lost, or another writer keeps changing the selector.
+func (o *oracle) listedServiceOf(p *corev1.Pod) string {
+	rel := o.sim.release()
+	if activeIn(rel) == "" {
+		return ""
+	}
+	for _, slice := range live[*discoveryv1.EndpointSlice](o.sim, kindSlice, nil) {
+		name := slice.Labels[discoveryv1.LabelServiceName]
+		hasPod := slices.ContainsFunc(slice.Endpoints, func(e discoveryv1.Endpoint) bool { return e.TargetRef.UID == p.UID })
+		if !hasPod || !rel.Status.Active.Routes(name) {
+			continue
+		}
+		svc, _ := o.sim.server.get(serviceKey(name)).(*corev1.Service)
+		hasDrifted := svc == nil || (o.foreign[name] > 0 && !o.selectsRevision(svc, &rel.Status.Active.RevisionStatus))
+		if !hasDrifted && o.sim.storedRevision(activeIn(rel)) != nil {
+			return name
+		}
+	}
+	return ""
+}
+
+// startedByApproval reports whether a Pod may run only with an approval. For a color, I21 decides when its Deployment must stop it.
+func (o *oracle) startedByApproval(p *corev1.Pod) bool {
+	hash := p.Labels[v1alpha1.RevisionLabel]
+	if hash == "" {
+		return !o.planted[p.Name]
+	}
+	d := o.sim.deployment(v1alpha1.Color(p.Labels[v1alpha1.ColorLabel]))
+	isWanted := d != nil && *d.Spec.Replicas > 0 && d.Spec.Template.Labels[v1alpha1.RevisionLabel] == hash
+	return o.neededApproval[hash] && !isWanted
+}
+
+// mayRun reports whether the content of a Pod has been promoted, or has a current approval.
+func (o *oracle) mayRun(p *corev1.Pod) bool {
+	wasActive := slices.ContainsFunc(o.activations, func(r v1alpha1.RevisionStatus) bool { return o.runsContentOf(p, r.Digest) })
+	if wasActive || o.forged[lineOfPod(p)] {
+		return true
+	}
+	rel := o.sim.release()
+	if rel == nil {
+		return false
+	}
+	if c := o.commits[rel.Status.Epoch]; c != nil && !c.canceled && o.runsContentOf(p, c.to.Digest) {
+		return true
+	}
+	return o.runsContentOf(p, onOffer(rel)) && o.candidateIsApproved(rel)
+}
