@@ -113,7 +113,9 @@ func (s *sim) worker(name, behaviour string) v1alpha1.Worker {
 	if rng.IntN(3) > 0 {
 		w.Replicas = ptr(int32(1 + rng.IntN(2)))
 	}
-	if rng.IntN(3) == 0 {
+	// With Recreate, slowly terminating Pods leave a Service without endpoints beyond the progress deadline, which fails the revision.
+	mustNotWait := s.calm && s.parts.slow.on && s.parts.workerService.on
+	if rng.IntN(3) == 0 && !mustNotWait {
 		d.Spec.Strategy.Type = appsv1.RecreateDeploymentStrategyType
 	}
 	return w

@@ -18,6 +18,10 @@
 // their approval. Each version of a worker or CronJob has its own object, which a workloadRef names. Sometimes a
 // worker and a CronJob already run when the Release arrives.
 //
+// A worker can have a Service, with or without colors. People add, remove and retarget it, veto a worker that has started early, and
+// roll back after its Service was deleted or replaced. Finalizers and long grace periods let Pods outlive their Deployment. The
+// oracle compares the endpoints with what people have promoted or approved, and checks that no promoted Pod is terminated for that.
+//
 // In some simulations, a step names a hook of a Helm chart. Helm sends the hook Job and its ConfigMap, waits for the Job,
 // may delete both, and then changes the Release. It pauses for up to five seconds between these writes. An upgrade can
 // fail after its hooks or change only its hooks, and helm rollback sends no hooks.
