@@ -10,6 +10,10 @@ import (
 	"github.com/countersign/countersign/test/framework"
 )
 
+// payService is a chart value that adds a second Service for the app shop.
+const payService = `objects: [{apiVersion: v1, kind: Service, metadata: {name: pay},
+	spec: {selector: {app: shop}, ports: [{port: 80, targetPort: 8080}]}}]`
+
 func (s wholeChart) setSelector(t *testing.T, user, service, selector string) {
 	t.Helper()
 	patch := `[{"op":"replace","path":"/spec/selector","value":` + selector + `}]`
@@ -26,8 +30,11 @@ func (s wholeChart) awaitAuthorsWithMallory(t *testing.T, others ...string) (dig
 func TestTheWriterOfASelectorIsAnAuthor(t *testing.T) {
 	sharedPool.join(t)
 	const (
-		sharedLabel = `apps: {shop: {podLabels: {tier: one}}, api: {podLabels: {tier: one}}}, release: {` + listsAPI + `}`
-		movedLabel  = `apps: {shop: {podLabels: {tier: two}}, api: {podLabels: {tier: one}}}, release: {` + listsAPI + `}`
+		// Service pay keeps the blue/green workload behind a Service.
+		allServices = payService + `, release: {services: [{name: shop}, {name: api}, {name: pay}],
+			workers: [{name: api, workloadRef: {name: api}}]}`
+		sharedLabel = `apps: {shop: {podLabels: {tier: one}}, api: {podLabels: {tier: one}}}, ` + allServices
+		movedLabel  = `apps: {shop: {podLabels: {tier: two}}, api: {podLabels: {tier: one}}}, ` + allServices
 		retargeted  = `apps: {shop: {}, api: {selects: shop}}, release: {` + listsAPI + `}`
 	)
 	for name, tc := range map[string]struct{ active, candidate, service, selector string }{
@@ -52,11 +59,7 @@ func TestTheWriterOfASelectorIsAnAuthor(t *testing.T) {
 
 func TestARollbackThatUnlistsAServiceMakesAnAuthor(t *testing.T) {
 	sharedPool.join(t)
-	const (
-		pay = `apps: {shop: {}}, objects: [{apiVersion: v1, kind: Service, metadata: {name: pay},
-			spec: {selector: {app: shop}, ports: [{port: 80, targetPort: 8080}]}}], `
-		listsPay = pay + `release: {services: [{name: shop}, {name: pay}]}`
-	)
+	const listsPay = `apps: {shop: {}}, ` + payService + `, release: {services: [{name: shop}, {name: pay}]}`
 	s := openWholeChart(t)
 	s.ship(t, "v1", webOnly)
 	s.ship(t, "v1", listsPay)
