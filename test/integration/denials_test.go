@@ -52,6 +52,7 @@ func isCausedByTests(denial string) bool {
 	causes := []string{
 		"because it is being terminated",
 		"ValidatingAdmissionPolicy 'no-records-",
+		"ValidatingAdmissionPolicy 'no-updates-",
 		"ValidatingAdmissionPolicy 'allowed-registries'",
 	}
 	return slices.ContainsFunc(causes, func(cause string) bool { return strings.Contains(denial, cause) })

@@ -67,10 +67,23 @@ func partGuardRules() []rule {
 	more, other := set("spec.replicas", int64(3)), set("spec.jobTemplate.spec.template.spec.serviceAccountName", "other")
 	future := set("status.lastScheduleTime", "2099-01-01T00:00:00Z")
 	noApply, restored := []string{"server-side apply"}, label("velero.io/restore-name", "monday")
+	forgedDigest := annotate(v1alpha1.DigestAnnotation, digestOne)
 	return []rule{{
+		policy: workloadPolicy, row: "sec/985", says: " cannot give the Pods of ",
+		refused: []attempt{
+			{what: "a Deployment that looks abandoned", who: "dev",
+				create: workloadText("Deployment", "shop-invoices-active", "{countersign.dev/part: invoices}", ofCronJob)},
+		},
+		admitted: []attempt{{what: "other Pod labels", who: "dev", create: workloadText("Deployment", "made", "{}", "{app: a}")}},
+	}, {
 		policy: workloadPolicy, row: "sec/350", says: ", because it belongs to Release ",
 		refused: []attempt{
 			{what: "another image, as by kubectl rollout undo", who: "dev", on: "deployments/shop-mail-active", change: image("old")},
+			{row: "sec/985", what: "a forged digest", who: "dev", on: "deployments/shop-mail-active", change: forgedDigest},
+			{row: "sec/985", what: "a forged digest, through the status", who: "dev", on: "deployments/shop-mail-active/status",
+				change: forgedDigest, not: noApply},
+			{row: "sec/985", what: "made to look abandoned", who: "dev", on: "deployments/shop-mail-active",
+				change: label(v1alpha1.ReleaseLabel, "")},
 			{what: "a worker deleted, which a finalizer could keep at its old version", who: "dev", on: "deployments/shop-mail-active"},
 		},
 		admitted: []attempt{{what: "a worker deleted by the operator", who: "operator", on: "deployments/shop-mail-active"}},
@@ -85,6 +98,7 @@ func partGuardRules() []rule {
 			{what: "another schedule", who: "admin", on: "cronjobs/shop-invoices-active", change: set("spec.schedule", "* * * * *")},
 			{what: "the Release label removed", who: "dev", on: "cronjobs/shop-invoices-active", change: label(v1alpha1.ReleaseLabel, "")},
 			{what: "an annotation of the operator", who: "dev", on: "cronjobs/shop-invoices-active", change: annotate(v1alpha1.EpochAnnotation, "99")},
+			{row: "sec/985", what: "a forged digest", who: "dev", on: "cronjobs/shop-invoices-active", change: forgedDigest},
 			{what: "another owner", who: "dev", on: "cronjobs/shop-invoices-active", change: set("metadata.ownerReferences", owners)},
 			{what: "a new CronJob whose Jobs have the labels", who: "dev", create: cronJobManifest("made", "{}", ofCronJob, "{}")},
 			{what: "a new CronJob whose Pods have the labels", who: "dev", create: cronJobManifest("made", "{}", "{}", ofCronJob)},

@@ -505,7 +505,7 @@ func TestTheServiceOfAReleaseWithoutColorsWaitsForThePromotion(t *testing.T) {
 	s.AwaitActive(t, s.voteAtGate(t))
 	s.awaitReached(t, "shop", "no Service")
 
-	t.Log("and get one again, which it gives back at its deletion")
+	t.Log("and get one again, which stays protected after its deletion")
 	s.ship(t, "v4", `apps: {shop: {replicas: 2, strategy: Recreate}}, `+withService)
 	s.awaitReached(t, "shop", "shop:v4 shop:v4")
 	s.deploy(t, "v5", `apps: {shop: {strategy: Recreate}}, `+withService)
@@ -516,8 +516,8 @@ func TestTheServiceOfAReleaseWithoutColorsWaitsForThePromotion(t *testing.T) {
 	framework.Must(t, s.admin.resource("releases", s.Namespace).Delete(framework.Context(), "shop", metav1.DeleteOptions{}))
 	s.awaitNothing(t, "releases")
 	s.wantsReached(t, "shop", "shop:v4 shop:v4")
-	if owned := s.countWith(t, "services", v1alpha1.ReleaseLabel); owned > 0 {
-		t.Errorf("%d Services still have the label of the Release", owned)
+	if owned := s.countWith(t, "services", v1alpha1.ReleaseLabel); owned != 1 {
+		t.Errorf("%d Services have the label of the Release, want 1", owned)
 	}
 }
 

@@ -13,6 +13,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/client-go/rest"
+
+	"github.com/countersign/countersign/test/framework"
 )
 
 const (
@@ -115,6 +117,7 @@ func workloadStage(t *testing.T) *stage {
 	s.put(t, "job-controller", object(t, transform(podText("shop-invoices-x", "{countersign.dev/release: shop, batch.kubernetes.io/controller-uid: x}", "Job"),
 		annotate("batch.kubernetes.io/job-completion-index", "0"))))
 	s.put(t, "dev", object(t, podText("foreign", "{app: foreign}", "")))
+	s.putTerminatingPods(t)
 	s.saysSoon(t, attempt{what: "scaled", who: "dev", on: "deployments/shop-blue/scale", change: set("spec.replicas", int64(3))}, " cannot scale ")
 	return s
 }
@@ -128,7 +131,56 @@ func TestWorkloadPolicy(t *testing.T) {
 }
 
 func workloadRules() []rule {
-	return slices.Concat(deploymentRules(), podRules(), []rule{orphanRule()})
+	return slices.Concat(deploymentRules(), podRules(), []rule{orphanRule(), routingLabelRule()})
+}
+
+const routingLabels = `{countersign.dev/release: shop, countersign.dev/color: blue, countersign.dev/routable: "true",
+  countersign.dev/part: mail, countersign.dev/content: a, countersign.dev/revision: a}`
+
+var unroute = all(label("countersign.dev/color", ""), label("countersign.dev/routable", ""), label("countersign.dev/part", ""))
+
+// putTerminatingPods creates Pods that mount all their labels, and that a finalizer keeps. Pod oversized exceeds the policy's limits.
+func (s *stage) putTerminatingPods(t *testing.T) {
+	for _, name := range []string{"terminating", "unrouted", "oversized"} {
+		pod := object(t, podText(name+", finalizers: [example.com/keep]", routingLabels, "ReplicaSet"))
+		annotate("countersign.dev/approved-keys", "metadata.labels/* countersign.dev/part")(pod)
+		for i := 0; name == "oversized" && i < 300; i++ {
+			annotate(fmt.Sprint("example.com/", i), "a")(pod)
+		}
+		s.put(t, "replicaset-controller", pod)
+		framework.Must(t, deleteForGood(t, s.admin.resource("pods", s.Namespace), name))
+	}
+	s.alter(t, "operator", "pods/unrouted", unroute)
+	s.alter(t, "kubelet", "pods/oversized/status", set("status.message", strings.Repeat("x", 270000)))
+}
+
+func routingLabelRule() rule {
+	noApply := []string{"server-side apply"}
+	r := rule{
+		policy: podPolicy, row: "sec/980",
+		says: " cannot change the labels countersign.dev/* and pod-template-hash of Pod ",
+		refused: []attempt{
+			{what: "the operator, before the deletion", who: "operator", on: "pods/shop-blue-1-x", change: unroute},
+			{what: "the operator removes the Release", who: "operator", on: "pods/terminating", change: label("countersign.dev/release", "")},
+			{what: "the operator adds a label", who: "operator", on: "pods/unrouted", change: label("countersign.dev/part", "mail")},
+			{what: "the protection removed", who: "dev", on: "pods/unrouted", change: label("countersign.dev/release", "")},
+		},
+		admitted: []attempt{
+			{what: "removed by the operator", who: "operator", on: "pods/terminating", change: unroute},
+			{what: "removed from an oversized Pod", who: "operator", on: "pods/oversized", change: unroute},
+			{what: "released by its ReplicaSet", who: "replicaset-controller", on: "pods/unrouted", change: drop("metadata.ownerReferences")},
+			{what: "finalized", who: "generic-garbage-collector", on: "pods/unrouted", change: drop("metadata.finalizers")},
+			{what: "stopped", who: "kubelet", on: "pods/unrouted/status", change: set("status.phase", "Failed"), not: noApply},
+		},
+	}
+	for _, name := range []string{"color", "routable", "part", "content", "revision"} {
+		key := "countersign.dev/" + name
+		r.refused = append(r.refused,
+			attempt{what: name + " removed", who: "dev", on: "pods/terminating", change: label(key, "")},
+			attempt{what: name + " written after the removal", who: "dev", on: "pods/unrouted", change: label(key, "b")},
+			attempt{what: name + " forged", who: "dev", on: "pods/foreign", change: label(key, "b")})
+	}
+	return r
 }
 
 func orphanRule() rule {

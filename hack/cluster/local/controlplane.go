@@ -34,7 +34,7 @@ type Options struct {
 	ControllerManager bool
 	// FakeNodes is the number of simulated nodes. One or more also start the scheduler and the
 	// controllers. Pods on these nodes become Ready without containers, except those with
-	// annotation local.countersign.dev/unready.
+	// annotation local.countersign.dev/unready. With local.countersign.dev/ignores-sigterm, a deleted Pod stays Terminating.
 	FakeNodes int
 	// Oldest starts the control plane of the oldest supported release. Otherwise $COUNTERSIGN_KUBERNETES
 	// selects the release, which defaults to the packaged one.

@@ -311,5 +311,7 @@ spec:
     matchExpressions:
     - key: '.metadata.deletionTimestamp'
       operator: 'Exists'
+    - key: '.metadata.annotations["local.countersign.dev/ignores-sigterm"]'
+      operator: 'DoesNotExist'
   next:
     delete: true

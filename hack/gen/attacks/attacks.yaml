@@ -402,6 +402,11 @@ rules:
     attack: replaces the candidate during a review, so that the approver pastes a command from the refusal and approves the new one
     outcome: no refusal or warning has a command that approves a revision, or the digest of the new candidate
     defense: webhook; policy votes-are-personal; plugin
+  - id: sec/983
+    attacker: author
+    attack: frees a Service that a rollback has left, with an unrelated change or with forged Helm metadata
+    outcome: the Service stays protected until a promotion whose diff shows its removal
+    defense: internal/revision; internal/rollout/retention
 
 - rule: Another site or account cannot vote through an approver's browser.
   attacks:
@@ -594,6 +599,11 @@ rules:
     attack: deletes or replaces the ControllerRevision of a revision, so that approvers see other content, or a rollback fails
     outcome: only the operator can create or delete it, and each reader compares its data with the digest
     defense: policy config-stays-as-approved; internal/revision
+  - id: sec/981
+    attacker: author
+    attack: sets a label or annotation that a workload inherits, and that another admission controller injects into its Pods
+    outcome: a dry run reveals the effect, and the operator omits the key
+    defense: controllers/release/act
 
 - rule: Only the operator and Kubernetes change the Deployments and Pods of a Release.
   attacks:
@@ -828,6 +838,17 @@ rules:
     attack: fills the metadata of Endpoints before a Release names their Service, so that Kubernetes cannot replace their addresses
     outcome: people can write at most 384 KiB of metadata to Endpoints and EndpointSlices
     defense: policy only-kubernetes-writes-endpoints
+  - id: sec/980
+    attacker: author
+    attack: keeps the Pods of a vetoed in-place workload behind its Service, with a finalizer, a second owner or a long grace period
+    outcome: the operator terminates the Pods and removes their routing labels, which tenants cannot write
+    defense: internal/rollout/verification; policy pods-run-as-approved
+  - id: sec/985
+    attacker: author
+    attack: forges an abandoned in-place Deployment or its digest, or keeps modified Pods of a real one with a finalizer
+    outcome: the API server denies the forgeries, and the operator terminates Pods that have outlived the Deployment
+    defense: policy workloads-run-as-approved; internal/rollout/verification
+    residual: adopted Pods that are already terminating keep their grace period
 
 - rule: Deleting a Release needs its own permission, and never avoids an approval.
   attacks:
@@ -932,6 +953,11 @@ rules:
     attack: replaces a Service while its Release is deleted, so that the next approval covers other ports unseen
     outcome: the Release returns to the approved ports, the diff shows the others, and the pipeline is their author
     defense: internal/rollout/serving; internal/rollout/world
+  - id: sec/984
+    attacker: pipeline
+    attack: deletes a Release that has only in-place workloads, and points its Service at another Pod
+    outcome: the Service and its workloads stay protected until a person runs the command leave
+    defense: internal/rollout/retention; controllers/releaseindex; policy only-releases-route-traffic
 
 - rule: A rollback restores only approved Pods, and needs approvals for more than one step.
   attacks:
@@ -983,6 +1009,12 @@ rules:
     attack: rolls back past a security fix, in one step or in several
     outcome: only a rollback to the revision that the last promotion replaced needs no approval
     defense: internal/rollout
+  - id: sec/982
+    attacker: author
+    attack: takes the name of a Service that a promotion has removed, and then rolls back
+    outcome: the operator takes the Service back, and routes it to the restored revision
+    defense: internal/rollout/serving; internal/rollout/traffic
+    residual: a Service of another Release stays with that Release, and the status has a warning
 
 - rule: Only cluster administrators and trusted programs restore a backup.
   attacks:
