@@ -16,6 +16,7 @@ import (
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	klabels "k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -48,7 +49,9 @@ type inspection struct {
 	hasActiveRevision map[string]bool
 	// selectors has the selector of each Deployment that the operator could have created.
 	selectors map[types.UID]map[string]string
-	// untrustedNames has the revision hashes and the names of copies that the objects use. No candidate may use them.
+	// replicaSets has the selector of each ReplicaSet of those Deployments.
+	replicaSets map[types.UID]*metav1.LabelSelector
+	// untrustedNames has the content hashes and the names of copies that the objects use, and the names of CronJobs.
 	untrustedNames map[string]bool
 	// blockingObject is the first object that people have to delete, such as replicaset/old.
 	blockingObject string
@@ -65,6 +68,7 @@ func (r *Reconciler) inspectNamespace(ctx context.Context, index *v1alpha1.Relea
 	in := inspection{
 		hasActiveRevision: map[string]bool{},
 		selectors:         map[types.UID]map[string]string{},
+		replicaSets:       map[types.UID]*metav1.LabelSelector{},
 		untrustedNames:    map[string]bool{},
 	}
 	for i := range releases.Items {
@@ -115,16 +119,20 @@ func (in *inspection) inspectObject(ctx context.Context, c client.Writer, o runt
 		}
 		in.addFinding("deployment/"+o.Name, o.Spec.Template.Labels, regular, nil)
 	case *appsv1.ReplicaSet:
-		in.addFinding("replicaset/"+o.Name, o.Spec.Template.Labels, in.isRegularReplicaSet(o), nil)
+		regular := in.isRegularReplicaSet(o)
+		if regular && o.DeletionTimestamp == nil {
+			in.replicaSets[o.UID] = o.Spec.Selector
+		}
+		in.addFinding("replicaset/"+o.Name, o.Spec.Template.Labels, regular, nil)
 	case *batchv1.CronJob:
 		podLabels := o.Spec.JobTemplate.Spec.Template.Labels
 		name, selector := workloadOf(podLabels)
 		regular := o.Name == name && selector[v1alpha1.PartLabel] != ""
-		in.addFinding("cronjob/"+o.Name, podLabels, regular, nil)
+		in.addFinding("cronjob/"+o.Name, podLabels, regular, []string{name})
 	case *batchv1.Job:
 		// Its result could be forged, and people may not delete it. The operator runs a missing check again.
-		release, hasReleaseLabel := o.Labels[v1alpha1.ReleaseLabel]
-		if hasReleaseLabel && !in.hasActiveRevision[release] {
+		// A Service can also select its Pods.
+		if in.namesNewRelease(o.Labels) || in.namesNewRelease(o.Spec.Template.Labels) {
 			return client.IgnoreNotFound(c.Delete(ctx, o, client.PropagationPolicy(metav1.DeletePropagationBackground)))
 		}
 	case *corev1.Pod:
@@ -136,10 +144,29 @@ func (in *inspection) inspectObject(ctx context.Context, c client.Writer, o runt
 		}
 		getsNoTraffic := o.Labels[v1alpha1.ColorLabel] == "" && o.Labels[v1alpha1.RoutableLabel] == ""
 		belongsToCheck := getsNoTraffic && in.hasActiveRevision[o.Labels[v1alpha1.ReleaseLabel]]
-		name, _ := workloadOf(o.Labels)
-		in.addFinding("pod/"+o.Name, o.Labels, name != "" || belongsToCheck, copies)
+		in.addFinding("pod/"+o.Name, o.Labels, in.willBeReplaced(o) || belongsToCheck, copies)
 	}
 	return nil
+}
+
+// namesNewRelease reports whether labels name a Release that has no active revision.
+func (in *inspection) namesNewRelease(labels map[string]string) bool {
+	release, hasReleaseLabel := labels[v1alpha1.ReleaseLabel]
+	return hasReleaseLabel && !in.hasActiveRevision[release]
+}
+
+// willBeReplaced reports whether the next revision in its slot terminates a Pod. A candidate waits for all earlier Pods of its
+// color, but an in-place update replaces only those of its own ReplicaSets.
+//
+//guard:i1
+func (in *inspection) willBeReplaced(pod *corev1.Pod) bool {
+	name, slotLabels := workloadOf(pod.Labels)
+	if slotLabels[v1alpha1.PartLabel] == "" {
+		return name != ""
+	}
+	owner := cmp.Or(metav1.GetControllerOfNoCopy(pod), &metav1.OwnerReference{})
+	selector, err := metav1.LabelSelectorAsSelector(in.replicaSets[owner.UID])
+	return err == nil && pod.DeletionTimestamp == nil && selector.Matches(klabels.Set(pod.Labels))
 }
 
 // isRegularDeployment reports whether a Deployment has this name and exactly this selector, and will keep
@@ -173,11 +200,11 @@ func (in *inspection) isRegularReplicaSet(rs *appsv1.ReplicaSet) bool {
 	return ownerIsDeployment && ownerIsRegular && nameInSelector == name && nameInTemplate == name
 }
 
-// addFinding adds an object whose Pods have these labels, and use these copies. The object blocks the namespace if it
+// addFinding adds an object whose Pods have these labels, and its untrusted names. The object blocks the namespace if it
 // is not regular and has labels of Countersign, or if the index has no room for its untrusted names.
 //
 //guard:i1
-func (in *inspection) addFinding(object string, labels map[string]string, regular bool, copies []string) {
+func (in *inspection) addFinding(object string, labels map[string]string, regular bool, names []string) {
 	hasOurLabels := slices.ContainsFunc(slices.Collect(maps.Keys(labels)), func(key string) bool {
 		return strings.HasPrefix(key, "countersign.dev/")
 	})
@@ -187,8 +214,8 @@ func (in *inspection) addFinding(object string, labels map[string]string, regula
 	if in.blockingObject != "" || in.hasActiveRevision[labels[v1alpha1.ReleaseLabel]] {
 		return
 	}
-	revision, _, _ := strings.Cut(labels[v1alpha1.RevisionLabel], "-") // without the mark of a first Pod
-	for _, name := range append(copies, revision) {
+	revision, _, _ := strings.Cut(v1alpha1.ContentHashOf(labels), "-") // without the mark of a first Pod
+	for _, name := range append(names, revision) {
 		if name != "" {
 			in.untrustedNames[name] = true
 		}

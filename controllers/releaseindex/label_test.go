@@ -102,6 +102,11 @@ func TestInspection(t *testing.T) {
 	holder.Spec.Volumes = []corev1.Volume{{Name: "a", VolumeSource: corev1.VolumeSource{Secret: &corev1.SecretVolumeSource{SecretName: "shop-a-1.countersign-copy"}}}}
 	mail := map[string]string{v1alpha1.ReleaseLabel: "shop", v1alpha1.PartLabel: "mail"}
 	routable := map[string]string{v1alpha1.ReleaseLabel: "shop", v1alpha1.PartLabel: "mail", v1alpha1.RoutableLabel: "true"}
+	mailSet := set(mail, mail, true)
+	mailSet.Spec.Template.Labels = mail
+	mailSet.OwnerReferences[0].Name = "shop-mail-active"
+	mailPod := pod(mail)
+	mailPod.OwnerReferences = []metav1.OwnerReference{*metav1.NewControllerRef(mailSet, appsv1.SchemeGroupVersion.WithKind("ReplicaSet"))}
 	cronJob := func(name string) *batchv1.CronJob {
 		c := &batchv1.CronJob{ObjectMeta: named(name, nil)}
 		c.Spec.JobTemplate.Spec.Template.Labels = mail
@@ -115,7 +120,10 @@ func TestInspection(t *testing.T) {
 		"an ordinary application":             {objects: []client.Object{deployment("shop", app, app), pod(app)}},
 		"the color of a deleted Release":      {objects: []client.Object{color(), set(pods, blue, true), pod(pods)}, spent: []string{"abc"}},
 		"a Pod that uses the name of a copy":  {objects: []client.Object{holder}, spent: []string{"shop-a-1.countersign-copy"}},
-		"the parts of a backup":               {objects: []client.Object{deployment("shop-mail-active", mail, mail), cronJob("shop-mail-active"), pod(mail)}},
+		"the worker of a backup":              {objects: []client.Object{deployment("shop-mail-active", mail, mail), mailSet, mailPod}},
+		"the CronJob of a backup":             {objects: []client.Object{cronJob("shop-mail-active")}, spent: []string{"shop-mail-active"}},
+		"an in-place Pod without an owner":    {objects: []client.Object{pod(mail)}, planted: "pod/pod"},
+		"an in-place Pod with a forged owner": {objects: []client.Object{mailPod}, planted: "pod/pod"},
 		"a worker that a Service can select":  {objects: []client.Object{deployment("shop-mail-active", mail, routable)}, planted: "deployment/shop-mail-active"},
 		"a CronJob with another name":         {objects: []client.Object{cronJob("mine")}, planted: "cronjob/mine"},
 		"a Deployment with another name":      {objects: []client.Object{deployment("mine", blue, pods)}, planted: "deployment/mine"},

@@ -12,6 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/test/framework"
@@ -163,4 +164,51 @@ func TestPlantedObjects(t *testing.T) {
 		t.Fatal(err)
 	}
 	s.Promote(t, "v1")
+}
+
+// TestPlantedInPlaceWorkloads prepares Pods for Service api before their namespace has the label. A rehearsal in another namespace
+// reveals the template that the operator will write.
+func TestPlantedInPlaceWorkloads(t *testing.T) {
+	plane := sharedPool.join(t)
+	const podLabels = "{countersign.dev/release: shop, countersign.dev/part: api, app: api}"
+	govern := func(t *testing.T, namespace string) apiShop {
+		s := apiShop{openShopIn(t, plane, namespace)}
+		s.allow(t, namespace, "edit", email("dev"))
+		s.applyAPI(t, "dev", "v1")
+		return s
+	}
+
+	t.Run("sec/701 a modified Pod of the right template is replaced, and a Job is deleted", func(t *testing.T) {
+		rehearsal := govern(t, plane.newNamespace(t))
+		rehearsal.ship(t, "v1", onlyAPI)
+		namespace := plane.newNamespaceWith(t, "{}")
+		planted := rehearsal.partObject(t, "deployments", "api")
+		planted.Object["metadata"] = fieldsOf{"namespace": namespace, "name": planted.GetName(), "labels": fieldsOf{v1alpha1.PartLabel: "api"}}
+		job := object(t, jobText("planted", "{a: b}", podLabels))
+		all(set("metadata.namespace", namespace), drop("metadata.ownerReferences"), set("spec.suspend", true))(job)
+		plane.install(t, planted, job)
+		app := plane.cluster.App(t, namespace, shopName)
+		framework.Eventually(t, "the Pod has another image", func() error {
+			pods := app.Pods(t, client.MatchingLabels{v1alpha1.PartLabel: "api"})
+			if len(pods) != 1 {
+				return fmt.Errorf("there are %d Pods", len(pods))
+			}
+			pods[0].Spec.Containers[0].Image = "countersign.local/demoapp:forged"
+			return app.Client(t, framework.Admin).Update(framework.Context(), &pods[0])
+		})
+
+		s := govern(t, namespace)
+		s.ship(t, "v1", onlyAPI)
+		s.awaitEndpoints(t, "api", "api:v1")
+		s.awaitGone(t, "jobs", "planted")
+	})
+	t.Run("sec/701 a CronJob blocks the name", func(t *testing.T) {
+		namespace := plane.newNamespaceWith(t, "{}")
+		plane.install(t, object(t, cronJobManifest("shop-api-active, namespace: "+namespace, "{}", podLabels, podLabels)))
+		s := govern(t, namespace)
+		s.Apply(t, "dev", s.manifest(t, "v1", onlyAPI))
+		s.Await(t, "the Release stalls", func(r *v1alpha1.Release) bool {
+			return strings.Contains(framework.Describe(r), "a CronJob with the Pod labels of workload api")
+		})
+	})
 }

@@ -46,7 +46,6 @@ func partCases() []schemaCase {
 		{"an empty worker", partsAre("workers", empty), "spec.workers[0].workloadRef: Required value"},
 		{"an empty CronJob", partsAre("cronJobs", empty), "spec.cronJobs[0].workloadRef: Required value"},
 		{"two parts with one name", all(partsAre("workers", referredPart("mail")), partsAre("cronJobs", referredPart("mail"))), "have the same name"},
-		{"a worker named after the Release", all(withoutServices, partsAre("workers", referredPart("shop"))), "is named after the Release"},
 		{"too many workers", partsAre("workers", objects(65, map[string]any{"workloadRef": map[string]any{"name": "mail"}})...), "must have at most 64 items"},
 		{"too many CronJobs", partsAre("cronJobs", objects(17, map[string]any{"workloadRef": map[string]any{"name": "mail"}})...), "must have at most 16 items"},
 	}

@@ -290,12 +290,25 @@ func (s *State) updateObject(workload *v1alpha1.Workload, object *world.Instance
 		status.Message = "the old Pods of Deployment " + workload.Source + " still run"
 	default:
 		write.Content = withRestartMark(s.in, wanted, object)
+		s.replaceUntrustedPods(write.Content, object)
 		write.Replicas = s.in.ServingReplicas(s.active, workload.Name)
 		write.Metadata = s.in.MetadataFor(workload.Name)
 		s.out.Do(write)
 		if s.in.RefusedWrite == "" {
 			s.out.WakeBy(s.in.Now.Add(recheckDelay))
 		}
+	}
+}
+
+// replaceUntrustedPods adds a restart to a write if Pods had its content hash before their namespace was protected. Kubernetes would
+// keep them, although their images may have been changed. An administrator has vouched for the Pods of a restored revision.
+//
+//guard:i1
+func (s *State) replaceUntrustedPods(content *v1alpha1.Workload, object *world.Instance) {
+	isRestored := s.active.RevisionNumber == 0
+	isUntrusted := slices.Contains(s.in.Namespace.UntrustedNames, v1alpha1.ContentHashOf(content.Template.Labels))
+	if object.Exists && isUntrusted && !isRestored {
+		metav1.SetMetaDataAnnotation(&content.Template.ObjectMeta, v1alpha1.RestartsAnnotation, strconv.FormatInt(s.in.Now.UnixMicro(), 10))
 	}
 }
 

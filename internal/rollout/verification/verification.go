@@ -147,6 +147,8 @@ func (v *State) terminateSurvivors(instance *world.Instance) {
 		case state == v1alpha1.ContentPromoted && !pod.Terminating && v.wasRemoved(instance):
 			v.deleteReplicaSet(pod) // It drains like the other Pods of a removed workload.
 			v.out.Delete(effect.Pod, pod.Name, pod.UID, "the active revision no longer has the workload of this Pod")
+		case !pod.Terminating && v.awaitsFirstDeployment(instance):
+			v.terminate(instance, pod, graceOfSurvivor, "Pod "+pod.Name+" has outlived its Deployment")
 		}
 	}
 }
@@ -162,6 +164,21 @@ func (v *State) wasRemoved(instance *world.Instance) bool {
 	}
 	stored := v.in.StoredRevision(v.status.Active.Digest)
 	return stored != nil && stored.Workload(instance.Slot.Workload) == nil
+}
+
+// awaitsFirstDeployment reports whether the operator has yet to create an in-place Deployment. No update would replace the Pods that are
+// already in its slot. Their labels prove nothing, because tenants can change the template of an abandoned Deployment.
+//
+//guard:i25
+func (v *State) awaitsFirstDeployment(instance *world.Instance) bool {
+	if instance.Exists || !instance.Slot.IsInPlace() {
+		return false
+	}
+	isThisWorkload := func(part v1alpha1.PartStatus) bool { return part.Name == instance.Slot.Workload }
+	if i := slices.IndexFunc(v.in.Release.Status.Parts, isThisWorkload); i >= 0 {
+		return v.in.Release.Status.Parts[i].Written == "" && v.status.Active != nil && v.status.Active.CompletionTime == nil
+	}
+	return v.status.Candidate != nil || slices.ContainsFunc(v.status.Parts, isThisWorkload)
 }
 
 // terminate also deletes the Pod's ReplicaSet if that would replace the Pod, and owns no Pod that has to stay.

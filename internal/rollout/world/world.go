@@ -192,7 +192,7 @@ type NamespaceInspection struct {
 	Passed bool
 	// BlockingObject is an object that people have to delete, such as replicaset/old. It is empty if there is none.
 	BlockingObject string
-	// UntrustedNames are the revision hashes and the names of copies that those objects had. No candidate may use them.
+	// UntrustedNames are the content hashes and the names of copies that those objects had, and the names of such CronJobs.
 	UntrustedNames []string
 }
 
