@@ -16,16 +16,21 @@ import (
 
 // Replicas is the number of Pods that a workload of the newest revision should have with traffic. If the spec does not say, for
 // example because the source is missing, the workload keeps the size that it has or last had. See also ServingReplicas.
+func (w *World) Replicas(workload string) int32 {
+	return w.replicasWith(w.Release.Status.Active, workload)
+}
+
+// replicasWith takes the active revision as a parameter, because the status lags behind in the decision that completes a switch.
 //
 //guard:i2
-func (w *World) Replicas(workload string) int32 {
+func (w *World) replicasWith(active *v1alpha1.ActiveStatus, workload string) int32 {
 	if w.IsUninstalled() {
 		return 0
 	}
 	if declared := w.Spec.Workload(workload); declared != nil && (declared.Replicas != nil || !declared.Unread) {
 		return max(0, ptr.Deref(declared.Replicas, 1))
 	}
-	if running := w.activeDeployment(w.Release.Status.Active, workload); running != nil {
+	if running := w.activeDeployment(active, workload); running != nil {
 		return running.Replicas
 	}
 	if former, isKnown := w.Release.Status.WorkerReplicas[workload]; isKnown {
@@ -46,11 +51,12 @@ func (w *World) activeDeployment(active *v1alpha1.ActiveStatus, workload string)
 
 // ServingReplicas is the number of Pods that a workload of the promoted revisions should have. active can be nil.
 func (w *World) ServingReplicas(active *v1alpha1.ActiveStatus, workload string) int32 {
+	wanted := w.replicasWith(active, workload)
 	running := w.activeDeployment(active, workload)
 	if running == nil || w.IsUninstalled() || !w.DefersReplicas(active, workload) {
-		return w.Replicas(workload)
+		return wanted
 	}
-	return max(w.Replicas(workload), running.Replicas)
+	return max(wanted, running.Replicas)
 }
 
 // WantsNoPods reports whether people or an autoscaler have scaled a workload to zero.
