@@ -116,7 +116,8 @@ func (w *model) wantsMailServes(image string) {
 	w.t.Helper()
 	w.wantsMailImage(image)
 	for _, name := range []string{"mail", "admin"} {
-		if svc := w.services[name]; svc.owner != "shop" || !maps.Equal(svc.selector, mail.Labels("shop")) || svc.epoch != w.rel.Status.Epoch {
+		svc := w.services[name]
+		if svc.owner != "shop" || !maps.Equal(svc.selector, mail.Labels("shop")) || svc.epoch != w.rel.Status.Epoch {
 			w.t.Errorf("in epoch %d, Service %s is %+v", w.rel.Status.Epoch, name, svc)
 		}
 	}

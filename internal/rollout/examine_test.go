@@ -152,7 +152,8 @@ func (w *model) permitted(s world.World, d effect.Decision, a effect.Action) {
 		}
 	case effect.Restart:
 		st := d.Status
-		if st.Active == nil || st.Active.Color.Other() == a.Slot.Color || !st.Active.Restart.InProgress() || st.Active.Restart.Mark != a.Mark {
+		isActive := st.Active != nil && (a.Slot.IsInPlace() || a.Slot.Color == st.Active.Color)
+		if !isActive || !st.Active.Restart.InProgress() || st.Active.Restart.Mark != a.Mark {
 			w.t.Errorf("I9: %s, but the status records %+v", spell(a), st.Active)
 		}
 		if sw := st.Switch; sw.SettleTime == nil && sw.CancelTime == nil {

@@ -59,7 +59,8 @@ func (p *partsModel) sources() resolved.Objects {
 func newPartsModel() partsModel {
 	return partsModel{
 		workerReplicas: 1, workerTemplate: template("v1"), cronJobTemplate: template("v1"),
-		changes: map[v1alpha1.ConfigRef][]configcopy.Change{}, objects: map[v1alpha1.Slot]*world.Instance{}, ails: map[string]func(*world.Pod){},
+		changes: map[v1alpha1.ConfigRef][]configcopy.Change{}, objects: map[v1alpha1.Slot]*world.Instance{},
+		ails: map[string]func(*world.Pod){},
 	}
 }
 
@@ -85,7 +86,8 @@ func (w *model) readParts(s *world.World) {
 		s.Sources = append(s.Sources, source)
 	}
 	s.CopiesInUse = slices.Clone(w.parts.pinned)
-	for _, id := range slices.SortedFunc(maps.Keys(w.parts.objects), func(a, b v1alpha1.Slot) int { return cmp.Compare(a.Workload, b.Workload) }) {
+	byWorkload := func(a, b v1alpha1.Slot) int { return cmp.Compare(a.Workload, b.Workload) }
+	for _, id := range slices.SortedFunc(maps.Keys(w.parts.objects), byWorkload) {
 		p := *w.parts.objects[id]
 		p.StatusIsCurrent, p.Total, p.Updated = true, p.Replicas, p.Replicas
 		for i := range p.Replicas {

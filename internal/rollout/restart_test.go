@@ -59,7 +59,8 @@ func TestRestart(t *testing.T) {
 			w.wantsRestart(1, true)
 			w.wants(v1alpha1.PhaseStable)
 			w.wantsReady(metav1.ConditionTrue, v1alpha1.ReasonServing)
-			if a := w.rel.Status.Active; a.Digest != digest || a.TemplateHash != hash || deploymentIn(w.observe(), blue).TemplateHash != hash {
+			a := w.rel.Status.Active
+			if a.Digest != digest || a.TemplateHash != hash || deploymentIn(w.observe(), blue).TemplateHash != hash {
 				t.Errorf("the active revision is %s (%s), want the promoted one", a.Digest, deploymentIn(w.observe(), blue).TemplateHash)
 			}
 		},

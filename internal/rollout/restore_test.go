@@ -132,7 +132,8 @@ func TestRestore(t *testing.T) {
 			decide := func(confirmed string, own int32) []effect.Action {
 				s := w.observe()
 				s.Restore.Confirmed, deploymentIn(s, blue).Available = confirmed, own
-				s.Sources = []world.Source{{Workload: "shop", ReplicaSets: []world.ReplicaSet{{Name: "old"}, {Name: "shop-blue-1", OfColor: true}}}}
+				s.Sources = []world.Source{{Workload: "shop"}}
+				s.Sources[0].ReplicaSets = []world.ReplicaSet{{Name: "old"}, {Name: "shop-blue-1", OfColor: true}}
 				return rollout.Decide(s).Actions
 			}
 			found := w.rel.Status.Restore.Digest

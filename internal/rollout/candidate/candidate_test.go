@@ -257,8 +257,8 @@ func TestPreparingTheCandidate(t *testing.T) {
 }
 
 func TestDeploymentChangedBeforeTheDigest(t *testing.T) {
-	const renumbered = "true, event CandidateDetected, -candidate.digest, -candidate.overwrittenTemplateHash, -candidate.readyTime, candidate.revisionNumber=3, " +
-		"-candidate.templateHash, -candidate.testTime, revisionNumber=3"
+	const renumbered = "true, event CandidateDetected, -candidate.digest, -candidate.overwrittenTemplateHash, -candidate.readyTime, " +
+		"candidate.revisionNumber=3, -candidate.templateHash, -candidate.testTime, revisionNumber=3"
 	ask := func(p *Case, s *State) any { return s.renumberIfRestoreFailed(p.Environment(Green), false) }
 	tables.Answer(t, All(WithCandidate, GreenChanged, func(p *Case) { p.Status.Candidate.OverwrittenTemplateHash = "changed" }), ask, []Row{
 		{"restoring it changed nothing", AsIs, renumbered},

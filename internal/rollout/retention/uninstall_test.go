@@ -38,7 +38,7 @@ func TestWhenAnUninstallHasEndedTheApplication(t *testing.T) {
 		{"an unmarked Service remains", shopExists, "false"},
 		{"a person keeps the application", Requested(v1alpha1.LeaveAnnotation, "true"), "false"},
 		{"all Services have forged marks", All(shopExists, func(p *Case) { p.Services[0].Marks = p.Services[1].Marks }), "false"},
-		{"the missing Service was never promoted", All(shopIsUnrouted, func(p *Case) { delete(p.Status.Active.PortHashes, "shop") }), "false"},
+		{"the missing Service is new", All(shopIsUnrouted, func(p *Case) { delete(p.Status.Active.PortHashes, "shop") }), "false"},
 		{"a promotion has let tenants delete it", func(p *Case) { p.Status.Active.RemovedServices = []string{"shop"} }, "false"},
 		{"a rollback has only reserved its name", shopIsUnrouted, "false"},
 	})

@@ -99,7 +99,7 @@ func TestAnUnapprovedEndpointIsTerminated(t *testing.T) {
 		{"a finalizer or a grace period keeps it", xTerminates, removed},
 		{"it has outlived its Deployment", onlyXOutlivesItsDeployment, removed},
 		{"it was vetoed", ledgerHas("x", v1alpha1.ContentRevoked), removed + " Revoked"},
-		{"its ReplicaSet also has promoted Pods", func(p *Case) { p.Instance(mail).Pods[1].ReplicaSetUID = "uid-x" }, "terminate x 1s alarm"},
+		{"its ReplicaSet has promoted Pods", func(p *Case) { p.Instance(mail).Pods[1].ReplicaSetUID = "uid-x" }, "terminate x 1s alarm"},
 		{"the Deployment would create its ReplicaSet again", templateIsX, "terminate x 1s alarm"},
 		{"it has ended", xHasEnded, NoEffect},
 		{"no Service selects it", noMailService, NoEffect},

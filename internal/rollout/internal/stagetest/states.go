@@ -260,7 +260,9 @@ func ReplacedStored(p *Case) {
 
 func store(p *Case, n string) {
 	stored := &revision.Stored{Digest: "d" + n}
-	stored.Workloads = []v1alpha1.Workload{{Kind: v1alpha1.Deployment, Name: "shop", Strategy: v1alpha1.BlueGreen, Template: Running(n).Template}}
+	stored.Workloads = []v1alpha1.Workload{
+		{Kind: v1alpha1.Deployment, Name: "shop", Strategy: v1alpha1.BlueGreen, Template: Running(n).Template},
+	}
 	p.Revisions = append(p.Revisions, world.RevisionObject{Name: revision.ObjectName("shop", stored.Digest), Stored: stored})
 }
 
