@@ -5,6 +5,7 @@ package integration
 
 import (
 	"fmt"
+	"reflect"
 	"strings"
 	"testing"
 	"time"
@@ -162,14 +163,13 @@ func TestRestoreWithoutColors(t *testing.T) {
 	s.addThirdApprover(t)
 	s.restore(t, old.backUp(t), false)
 	restored := s.Await(t, "the restore is pending", func(r *v1alpha1.Release) bool { return r.Status.Restore != nil }).Status.Restore.Digest
-	s.awaitEndpoints(t, "api", "api:v1")
-	pod := s.oneOf(t, "pods", ofAPI)
+	deployed := s.partObject(t, "deployments", "api")
 	s.Annotate(t, "admin", v1alpha1.RestoreAnnotation, restored)
 	s.AwaitActive(t, restored)
 	candidate := s.AwaitCandidate(t)
 	s.awaitEndpoints(t, "api", "api:v1")
-	if now := s.oneOf(t, "pods", ofAPI); now != pod {
-		t.Errorf("%s has replaced %s", now, pod)
+	if now := s.partObject(t, "deployments", "api"); !reflect.DeepEqual(now.Object["spec"], deployed.Object["spec"]) {
+		t.Errorf("the restored Deployment has changed from %v to %v", deployed.Object["spec"], now.Object["spec"])
 	}
 
 	s.Approve(t, "carol", candidate)

@@ -112,15 +112,16 @@ func (s apiShop) awaitEndpoints(t *testing.T, service string, want ...string) {
 	})
 }
 
-// awaitTermination waits until no Pod with some content can run for longer than the default grace period.
+// awaitTermination waits until no Pod with some content has a routing label, or more than a second to live. A simulated node
+// does not stop a Pod with a finalizer.
 func (s apiShop) awaitTermination(t *testing.T, content string) {
 	t.Helper()
 	framework.Eventually(t, "the Pods with "+content+" terminate", func() error {
 		for _, pod := range s.allPods(t) {
 			grace := pod.DeletionGracePeriodSeconds
-			terminatesSoon := grace != nil && *grace <= corev1.DefaultTerminationGracePeriodSeconds
+			terminatesSoon := grace != nil && *grace <= 1 && pod.Labels[v1alpha1.PartLabel] == ""
 			if appAndTag(pod) == content && !terminatesSoon {
-				return fmt.Errorf("the deletion timestamp of Pod %s is %v", pod.Name, pod.DeletionTimestamp)
+				return fmt.Errorf("Pod %s has the deletion timestamp %v and the labels %v", pod.Name, pod.DeletionTimestamp, pod.Labels)
 			}
 		}
 		return nil
@@ -153,7 +154,9 @@ func TestAVetoTerminatesAnInPlaceWorkload(t *testing.T) {
 			digest := s.AwaitCandidate(t)
 			s.Approve(t, "alice", digest)
 			s.Approve(t, "bob", digest)
-			s.awaitEndpoints(t, "api", "api:"+version)
+			s.Await(t, "the workload has started", func(*v1alpha1.Release) bool {
+				return slices.ContainsFunc(s.Pods(t, client.MatchingLabels{v1alpha1.PartLabel: "api"}), framework.IsReady)
+			})
 
 			owner := s.Pods(t, client.MatchingLabels{v1alpha1.PartLabel: "api"})[0].OwnerReferences[0]
 			secondOwner := `[{"op":"add","path":"/metadata/ownerReferences/-","value":{"apiVersion":"v1","kind":"Service","name":"a","uid":"a"}}]`
@@ -166,7 +169,6 @@ func TestAVetoTerminatesAnInPlaceWorkload(t *testing.T) {
 
 			s.Reject(t, "bob", digest)
 			s.awaitTermination(t, "api:"+version)
-			s.awaitEndpoints(t, "api")
 		})
 		if !passed {
 			return

@@ -20,6 +20,7 @@
 package verification
 
 import (
+	"maps"
 	"slices"
 
 	corev1 "k8s.io/api/core/v1"
@@ -143,7 +144,7 @@ func (v *State) terminateSurvivors(instance *world.Instance) {
 		}
 		switch state := v.stateOf(instance, pod); {
 		case state == v1alpha1.ContentRevoked:
-			v.terminate(instance, pod, graceOfSurvivor, "Pod "+pod.Name+" has lost its approval to start")
+			v.terminate(instance, pod, v.graceAfterRevocation(instance), "Pod "+pod.Name+" has lost its approval to start")
 		case state == v1alpha1.ContentPromoted && !pod.Terminating && v.wasRemoved(instance):
 			v.deleteReplicaSet(pod) // It drains like the other Pods of a removed workload.
 			v.out.Delete(effect.Pod, pod.Name, pod.UID, "the active revision no longer has the workload of this Pod")
@@ -151,6 +152,20 @@ func (v *State) terminateSurvivors(instance *world.Instance) {
 			v.terminate(instance, pod, graceOfSurvivor, "Pod "+pod.Name+" has outlived its Deployment")
 		}
 	}
+}
+
+// graceAfterRevocation is short if the workload has started behind a new Service. Until its promotion, that Service has the team's own
+// selector, so a Pod remains an endpoint without its routing labels.
+//
+//guard:i25
+func (v *State) graceAfterRevocation(instance *world.Instance) (seconds int64) {
+	for _, svc := range v.ownServices() {
+		hasOwnSelector := len(svc.Selector) > 0 && maps.Equal(svc.Selector, svc.Manifest.Selector)
+		if hasOwnSelector && v.in.NewestBackendOf(svc) == instance.Slot.Backend() {
+			return graceOfEndpoint
+		}
+	}
+	return graceOfSurvivor
 }
 
 func wantsPodsOf(instance *world.Instance, hash string) bool {
