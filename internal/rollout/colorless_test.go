@@ -88,7 +88,7 @@ func TestAReleaseWithoutServicesWaitsForTheGuards(t *testing.T) {
 	w.unlisted = true
 	w.run()
 	w.approve("bob")
-	w.pass(9 * time.Minute) // The progress deadline applies to every candidate.
+	w.pass(time.Hour) // This wait does not count toward the progress deadline.
 	w.wantsStarts("")
 	w.unlisted = false
 	w.run()

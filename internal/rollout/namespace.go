@@ -69,7 +69,8 @@ func (i *inspection) findNamespaceFaults() {
 			Advise("Delete the Release and create it again")
 	case namesake != nil:
 		i.out.Block(v1alpha1.ReasonNamespaceNotGoverned,
-			"Before Countersign protected namespace %s, it had a CronJob with the Pod labels of workload %s", owner.Namespace, namesake.Name).
+			"Before Countersign protected namespace %s, it had a CronJob with the Pod labels of workload %s",
+			owner.Namespace, namesake.Name).
 			Advise("Rename the workload in the Release")
 	}
 }

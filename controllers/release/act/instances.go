@@ -91,7 +91,7 @@ func (a *Actor) rehearse(ctx context.Context, w *instanceWrite) (inherited *prop
 		return world.StoredHash(w.slot, tried), err
 	})
 	if err == nil && harmless.Stamp() != w.metadata.Stamp() {
-		log.FromContext(ctx).Info("Omitting inherited labels or annotations that would change the Pod template", "object", w.wanted.GetName())
+		log.FromContext(ctx).Info("Omitting inherited metadata that would change the Pod template", "object", w.wanted.GetName())
 		result, err = a.send(ctx, w, &harmless, true)
 	}
 	if err != nil {

@@ -166,7 +166,8 @@ func (o *Observer) findOtherWorkload(
 			return "", fmt.Errorf("list the Pods of Service %s/%s: %w", w.Release.Namespace, svc.Name, err)
 		}
 		owner := cmp.Or(metav1.GetControllerOfNoCopy(pod), &metav1.OwnerReference{Kind: "Pod", Name: pod.Name})
-		isOfSource := slices.ContainsFunc(w.SourceOfColors().ReplicaSets, func(set world.ReplicaSet) bool { return set.UID == string(owner.UID) })
+		isOwner := func(set world.ReplicaSet) bool { return set.UID == string(owner.UID) }
+		isOfSource := slices.ContainsFunc(w.SourceOfColors().ReplicaSets, isOwner)
 		isServing := IsReady(pod) && pod.DeletionTimestamp == nil
 		if isOfSource || owner.Kind == "Job" || !isServing {
 			continue

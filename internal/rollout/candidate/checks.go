@@ -32,6 +32,10 @@ func RunChecks(c State, active serving.State) State {
 		c.Status.ProgressTime = nil // Steps have their own timeouts, and only checks after the steps count.
 		return c
 	}
+	if c.in.NotInIndex {
+		c.Status.ProgressTime = nil // The admission policies do not protect its workloads yet, which is no fault of the candidate.
+		return c
+	}
 	if c.stepHasJustSucceeded && c.Status.Size == v1alpha1.PreviewSize {
 		return c // Proceed may give the candidate its full size first, so that the checks run only once more.
 	}
@@ -44,7 +48,7 @@ func RunChecks(c State, active serving.State) State {
 // testAvailablePods asks for the checks to run, reads their results, and halts the candidate or marks it as tested.
 func (c *State) testAvailablePods() {
 	cand := c.Status
-	if !c.MayChangeIdleColor() || cand.Digest == "" || c.in.NotInIndex || c.WaitsForApprovalToStart() {
+	if !c.MayChangeIdleColor() || cand.Digest == "" || c.WaitsForApprovalToStart() {
 		return
 	}
 	environment := c.environment()
@@ -73,7 +77,8 @@ func (c *State) testAvailablePods() {
 		cand.TestTime = c.in.TimestampPtr()
 		cand.ProgressTime = nil
 		c.out.RecordEvent(effect.EventChecksPassed, text.Sentences(
-			fmt.Sprintf("Revision %d (%s) is ready%s", cand.RevisionNumber, wording.ShortDigest(cand.Digest), c.in.InColorPhrase(cand.Color)),
+			fmt.Sprintf("Revision %d (%s) is ready%s",
+				cand.RevisionNumber, wording.ShortDigest(cand.Digest), c.in.InColorPhrase(cand.Color)),
 			c.describePassedChecks()+c.OnAllPodsPhrase(),
 			c.in.IrreversibleWarning(),
 		))

@@ -143,7 +143,8 @@ func (g *State) waitForPods() *effect.Wait {
 		return g.candidate.WaitForScaleUp()
 	}
 	wait := effect.NewWait(v1alpha1.ObstaclePods, "the Pods of the candidate").By(v1alpha1.ActorOperator)
-	runsCandidate := func(d *world.Instance) bool { return strings.HasPrefix(d.RevisionHash, cand.RevisionHash) } // a first Pod has a suffix
+	// The hash of a first Pod has a suffix.
+	runsCandidate := func(d *world.Instance) bool { return strings.HasPrefix(d.RevisionHash, cand.RevisionHash) }
 	if !g.in.Environment(cand.Color).All(runsCandidate) {
 		return wait // The trouble of these Pods is that of another revision.
 	}
@@ -174,6 +175,9 @@ func (g *State) waitForChecks() *effect.Wait {
 }
 
 func (g *State) waitForResults() *effect.Wait {
+	if g.in.NotInIndex {
+		return effect.WaitFor("the ReleaseIndex to list the Release").Briefly()
+	}
 	wait := effect.NewWait(v1alpha1.ObstacleChecks, "the checks before the switch%s", g.candidate.OnAllPodsPhrase())
 	if why := g.candidate.Checks.DescribeInconclusive(g.candidate.Status.Digest); why != "" {
 		return wait.Advise("%s", why).By(v1alpha1.ActorAuthors, "abort")

@@ -134,7 +134,9 @@ func (s *State) syncAll(wanted []v1alpha1.Workload, objects []*world.Instance) {
 		awaitsRestoredWorker = s.isBeingRestored(&wanted[i], status) || awaitsRestoredWorker
 	}
 	for _, object := range objects {
-		isWanted := slices.ContainsFunc(wanted, func(workload v1alpha1.Workload) bool { return InstanceOf(s.in, &workload).Slot == object.Slot })
+		isWanted := slices.ContainsFunc(wanted, func(workload v1alpha1.Workload) bool {
+			return InstanceOf(s.in, &workload).Slot == object.Slot
+		})
 		if object.IsManaged() && !isWanted && !s.in.StartedEarly(object.Slot) {
 			s.remove(object, awaitsRestoredWorker)
 		}

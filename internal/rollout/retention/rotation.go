@@ -56,7 +56,8 @@ func (u *State) restartIdleColorIfRequested() {
 	}
 	for _, deployment := range environment {
 		if request := u.in.PendingRestart(deployment); request.User != "" && deployment.Replicas > 0 {
-			u.out.Do(effect.Restart{Slot: deployment.Slot, Generation: deployment.Generation, Mark: max(request.Time, u.in.Now.UnixMicro())})
+			mark := max(request.Time, u.in.Now.UnixMicro())
+			u.out.Do(effect.Restart{Slot: deployment.Slot, Generation: deployment.Generation, Mark: mark})
 		}
 	}
 }

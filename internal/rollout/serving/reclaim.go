@@ -62,7 +62,8 @@ func (s *State) reclaimServices() (routed []string) {
 			s.out.Warn("Service %s does not reach the restored revision, because it now belongs to Release %s", svc.Name, svc.Owner).
 				Advise("If its clients need this revision, remove the Service from that Release")
 		case !s.in.MayWriteSelector(svc) || world.PortsDiffer(active.ServicesToReclaim, svc):
-			active.PortHashes = labels.Merge(active.PortHashes, labels.Set{svc.Name: digest.PortsHash(service.SwitchedPorts.WithDefaults())})
+			portsHash := digest.PortsHash(service.SwitchedPorts.WithDefaults())
+			active.PortHashes = labels.Merge(active.PortHashes, labels.Set{svc.Name: portsHash})
 		case s.mayRouteNewServices():
 			active.Services = append(active.Services, service)
 			s.protectService(service.ServiceRef, svc)

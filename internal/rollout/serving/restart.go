@@ -74,7 +74,8 @@ func (s *State) watchRestart() {
 	if active.ProgressDeadlineSeconds > 0 && s.in.HasPassed(deadline) {
 		s.out.Alarm(v1alpha1.ReasonRestartStuck,
 			"The restart that %s requested is not finished after %s", restart.AskedBy, wording.Seconds(active.ProgressDeadlineSeconds)).
-			Advise("Old Pods in %s serve until the new ones are ready. Check the Pods: %s", pending[0].Slot, s.in.PodsCommandOf(pending[0].Slot))
+			Advise("Old Pods in %s serve until the new ones are ready. Check the Pods: %s",
+				pending[0].Slot, s.in.PodsCommandOf(pending[0].Slot))
 	}
 }
 

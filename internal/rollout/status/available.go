@@ -103,7 +103,8 @@ func (r *report) whyServiceIsUnavailable() string {
 	active := r.status.Active
 	for _, deployment := range r.essentialDeployments() {
 		unserved := world.Find(r.in.Services, func(svc *world.Service) bool {
-			return r.in.MayWriteSelector(svc) && active.SlotBehind(svc.Name) == deployment.Slot && !hasReadyEndpoint(svc, deployment.Slot.Color)
+			isRoutedToIt := r.in.MayWriteSelector(svc) && active.SlotBehind(svc.Name) == deployment.Slot
+			return isRoutedToIt && !hasReadyEndpoint(svc, deployment.Slot.Color)
 		})
 		if unserved != nil {
 			return fmt.Sprintf("Service %s has no ready endpoint in %s", unserved.Name, deployment.Slot)

@@ -30,7 +30,8 @@ func (t *State) overlapSeconds(request effect.SwitchRequest) int32 {
 		return 0
 	}
 	preventsOverlap := func(svc world.Service) bool {
-		changesBackend := svc.IsRouted() && from.Routes(svc.Name) && svc.Slot().Backend() != v1alpha1.BackendOf(request.To.Services, svc.Name)
+		nextBackend := v1alpha1.BackendOf(request.To.Services, svc.Name)
+		changesBackend := svc.IsRouted() && from.Routes(svc.Name) && svc.Slot().Backend() != nextBackend
 		return svc.SelectsBothColors || changesBackend || world.PortsDiffer(request.To.Services, &svc)
 	}
 	if slices.ContainsFunc(t.in.Services, preventsOverlap) {

@@ -80,6 +80,9 @@ func Verify(in *world.World, services traffic.State, active serving.State, cand 
 	v.recordAdoptedContent()
 
 	v.verifyEndpoints()
+	if slices.ContainsFunc(v.ownServices(), func(svc *world.Service) bool { return svc.Epoch > in.Release.Status.Epoch }) {
+		return v // The status is missing or outdated, for example in the middle of a restore.
+	}
 	for i := range in.Instances {
 		instance := &in.Instances[i]
 		trafficIsLeaving := instance.Slot.Color != "" && services.CanReach(instance.Slot.Color)
@@ -148,7 +151,7 @@ func (v *State) terminateSurvivors(instance *world.Instance) {
 		case state == v1alpha1.ContentPromoted && !pod.Terminating && v.wasRemoved(instance):
 			v.deleteReplicaSet(pod) // It drains like the other Pods of a removed workload.
 			v.out.Delete(effect.Pod, pod.Name, pod.UID, "the active revision no longer has the workload of this Pod")
-		case !pod.Terminating && v.awaitsFirstDeployment(instance):
+		case state != v1alpha1.ContentUnknown && !pod.Terminating && v.awaitsFirstDeployment(instance):
 			v.terminate(instance, pod, graceOfSurvivor, "Pod "+pod.Name+" has outlived its Deployment")
 		}
 	}

@@ -162,6 +162,7 @@ func TestPodsThatLostTheirApprovalToStart(t *testing.T) {
 		{"the Deployment would replace the Pod", templateIsX, "Revoked"},
 		{"the Pod has ended", xHasEnded, "Revoked"},
 		{"a switch can still promote it", Promoting, "Approved"},
+		{"the status is older than a Service", func(p *Case) { p.Services[0].Epoch = 2 }, "Revoked"},
 	})
 }
 

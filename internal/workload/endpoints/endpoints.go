@@ -54,7 +54,8 @@ type Finding struct {
 
 func (f Finding) String() string {
 	if f.IsUncertain {
-		return fmt.Sprintf("Service %s selects Pod %s, and the status does not show whether its content was promoted", f.Service, f.Pod.Name)
+		return fmt.Sprintf("Service %s selects Pod %s, and the status does not show whether its content was promoted",
+			f.Service, f.Pod.Name)
 	}
 	return fmt.Sprintf("Service %s selects Pod %s, whose content is neither promoted nor approved", f.Service, f.Pod.Name)
 }
