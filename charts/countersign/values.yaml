@@ -98,7 +98,7 @@ webhook:
   # work.
   replicas: 2
   # Requests and limits of the container.
-  resources: {"requests": {"cpu": "100m", "memory": "64Mi"}, "limits": {"memory": "192Mi"}}
+  resources: {"requests": {"cpu": "100m", "memory": "64Mi"}, "limits": {"memory": "256Mi"}}
   # More labels of the Pods.
   podLabels: {}
   # Annotations of the Pods.

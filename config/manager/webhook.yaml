@@ -83,7 +83,7 @@ spec:
             cpu: 100m
             memory: 64Mi
           limits:
-            memory: 192Mi
+            memory: 256Mi
         securityContext:
           allowPrivilegeEscalation: false
           readOnlyRootFilesystem: true

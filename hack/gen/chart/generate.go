@@ -248,7 +248,7 @@ func deployment(name, last, flags string) []edit {
 		{from: containerSecurity, to: "        securityContext: {{ toJson .Values." + name + ".containerSecurityContext }}\n", times: 1},
 		{from: "        ports:\n", to: "        {{- range .Values." + name + ".extraEnv }}\n        - {{ toJson . }}\n        {{- end }}\n        ports:\n", times: 1},
 		{from: last, to: last + flags, times: 1},
-		{from: resources(name), to: "        resources:\n          {{- toYaml .Values." + name + ".resources | nindent 10 }}\n", times: 1},
+		{from: resources, to: "        resources:\n          {{- toYaml .Values." + name + ".resources | nindent 10 }}\n", times: 1},
 		{from: "      terminationGracePeriodSeconds: 30\n", to: `      terminationGracePeriodSeconds: 30
       {{- with .Values.` + name + `.nodeSelector }}
       nodeSelector:
@@ -282,10 +282,8 @@ func withCommonLabels(document string) string {
 	return strings.Replace(document, "\nmetadata:\n", "\nmetadata:\n  {{- with .Values.commonLabels }}\n  labels: {{ toJson . }}\n  {{- end }}\n", 1)
 }
 
-func resources(name string) string {
-	memory := map[string]string{"operator": "256Mi", "webhook": "192Mi"}[name]
-	return "        resources:\n          requests:\n            cpu: 100m\n            memory: 64Mi\n          limits:\n            memory: " + memory + "\n"
-}
+const resources = "        resources:\n          requests:\n            cpu: 100m\n            memory: 64Mi\n" +
+	"          limits:\n            memory: 256Mi\n"
 
 // conditions decide by kind which objects the chart installs.
 var conditions = map[string]string{
