@@ -61,7 +61,7 @@ func installCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "install PROGRAM...", Short: "Install the programs of a test that this machine lacks",
 		RunE: func(cmd *cobra.Command, programs []string) error {
-			if withNode && local.BestForm() == local.Real {
+			if withNode && build.CanRunContainers() {
 				programs = build.WithNode(programs...)
 			}
 			err := build.EnsurePrograms(cmd.Context(), os.Stderr, programs...)

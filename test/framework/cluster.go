@@ -22,6 +22,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client/apiutil"
 
 	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/hack/cluster/build"
 	"github.com/countersign/countersign/hack/cluster/identity"
 	"github.com/countersign/countersign/hack/cluster/local"
 )
@@ -138,7 +139,7 @@ func SkipIfShort(t T) {
 func RequireRoot(t T) {
 	t.Helper()
 	SkipIfShort(t)
-	if local.BestForm() == local.Real {
+	if build.CanRunContainers() {
 		return
 	}
 	const reason = "the local cluster needs root on Linux; run the same command with sudo"

@@ -73,16 +73,16 @@ func Root() (string, error) {
 // path. The directory gets the owner of the repository, who can then replace the file after a run
 // under sudo.
 func WriteBin(name, content string, mode os.FileMode) (string, error) {
-	sources, err := Sources()
+	root, err := Root()
 	if err != nil {
 		return "", err
 	}
-	bin := filepath.Join(sources, "..", "..", "bin")
+	bin := filepath.Join(root, "bin")
 	if err := os.MkdirAll(bin, 0o755); err != nil {
 		return "", err
 	}
 	var repository syscall.Stat_t
-	if syscall.Stat(sources, &repository) == nil {
+	if syscall.Stat(root, &repository) == nil {
 		_ = os.Lchown(bin, int(repository.Uid), int(repository.Gid)) // only root may, and only root has to
 	}
 	file := filepath.Join(bin, name)

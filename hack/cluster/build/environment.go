@@ -49,20 +49,28 @@ func CondaEnvironment(ctx context.Context, out io.Writer, packages ...string) (s
 	if _, err := os.Stat(marker); err == nil {
 		return prefix, nil
 	}
-	installers := []string{"micromamba", "conda"}
-	found := slices.IndexFunc(installers, func(name string) bool { _, err := exec.LookPath(name); return err == nil })
-	if found < 0 {
-		return "", errors.New("neither micromamba nor conda is on the PATH")
-	}
 	if err := os.RemoveAll(prefix); err != nil {
 		return "", err
 	}
+	if err := condaCreate(ctx, out, prefix, packages); err != nil {
+		return "", err
+	}
+	return prefix, os.WriteFile(marker, nil, 0o644)
+}
+
+// condaCreate installs packages from conda-forge into a new environment at prefix.
+func condaCreate(ctx context.Context, out io.Writer, prefix string, packages []string) error {
+	installers := []string{"micromamba", "conda"}
+	found := slices.IndexFunc(installers, func(name string) bool { _, err := exec.LookPath(name); return err == nil })
+	if found < 0 {
+		return errors.New("neither micromamba nor conda is on the PATH")
+	}
 	fmt.Fprintf(out, "installing %s from conda-forge\n", strings.Join(packages, ", "))
-	ctx, cancel := context.WithTimeout(ctx, 10*time.Minute)
+	ctx, cancel := context.WithTimeout(ctx, 10*time.Minute) // compiling Kubernetes is faster than waiting longer
 	defer cancel()
 	args := append([]string{"create", "--yes", "--quiet", "--prefix", prefix, "--override-channels", "--channel", "conda-forge"}, packages...)
 	if output, err := exec.CommandContext(ctx, installers[found], args...).CombinedOutput(); err != nil {
-		return "", fmt.Errorf("%s %s: %w\n%s", installers[found], strings.Join(args, " "), err, output)
+		return fmt.Errorf("%s %s: %w\n%s", installers[found], strings.Join(args, " "), err, output)
 	}
-	return prefix, os.WriteFile(marker, nil, 0o644)
+	return nil
 }

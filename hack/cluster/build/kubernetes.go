@@ -6,16 +6,11 @@ package build
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"runtime"
-	"slices"
-	"strings"
-	"time"
 )
 
 // Kubernetes selects a release of Kubernetes.
@@ -95,11 +90,6 @@ func (r condaRelease) install(ctx context.Context, out io.Writer) (string, error
 	if !b.lacks(wanted) {
 		return b.Dir, nil
 	}
-	installers := []string{"micromamba", "conda"}
-	found := slices.IndexFunc(installers, func(name string) bool { _, err := exec.LookPath(name); return err == nil })
-	if found < 0 {
-		return "", errors.New("neither micromamba nor conda is on the PATH")
-	}
 	if err := os.MkdirAll(b.Dir, 0o755); err != nil {
 		return "", err
 	}
@@ -116,16 +106,13 @@ func (r condaRelease) install(ctx context.Context, out io.Writer) (string, error
 		return "", err
 	}
 	defer os.RemoveAll(aside)
-	fmt.Fprintf(out, "installing %s v%s from conda-forge\n", strings.Join(r.packages, ", "), r.version)
-	prefix := filepath.Join(aside, "env")
-	args := []string{"create", "--yes", "--quiet", "--prefix", prefix, "--override-channels", "--channel", "conda-forge"}
+	var pinned []string
 	for _, name := range r.packages {
-		args = append(args, name+"="+r.version)
+		pinned = append(pinned, name+"="+r.version)
 	}
-	ctx, cancel := context.WithTimeout(ctx, 10*time.Minute) // compiling is faster than waiting longer
-	defer cancel()
-	if output, err := exec.CommandContext(ctx, installers[found], args...).CombinedOutput(); err != nil {
-		return "", fmt.Errorf("%s %s: %w\n%s", installers[found], strings.Join(args, " "), err, output)
+	prefix := filepath.Join(aside, "env")
+	if err := condaCreate(ctx, out, prefix, pinned); err != nil {
+		return "", err
 	}
 	return b.Dir, b.publish(filepath.Join(prefix, "bin"), wanted)
 }

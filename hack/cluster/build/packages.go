@@ -61,11 +61,11 @@ var ErrMissing = errors.New("this machine lacks")
 // can run here, and asks first if a terminal can answer. If programs remain missing, it returns ErrMissing. A program from conda-forge
 // goes into bin/NAME of the repository, and onto the PATH of this process.
 func EnsurePrograms(ctx context.Context, progress io.Writer, programs ...string) error {
-	dir, err := Sources()
+	root, err := Root()
 	if err != nil {
 		return err
 	}
-	return ensurePrograms(ctx, progress, filepath.Join(dir, "..", "..", "bin"), programs)
+	return ensurePrograms(ctx, progress, filepath.Join(root, "bin"), programs)
 }
 
 func ensurePrograms(ctx context.Context, progress io.Writer, bin string, programs []string) error {

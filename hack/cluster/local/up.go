@@ -159,7 +159,7 @@ func create(ctx context.Context, opts UpOptions) error {
 // long.
 func Build(ctx context.Context, form Form, release build.Kubernetes, progress io.Writer) (build.Binaries, error) {
 	if form == Real {
-		if BestForm() != Real {
+		if !build.CanRunContainers() {
 			return build.Binaries{}, errors.New("containers need root on Linux")
 		}
 		if err := build.EnsurePrograms(ctx, progress, build.WithNode()...); err != nil {

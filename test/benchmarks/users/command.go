@@ -23,6 +23,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/countersign/countersign/hack/cluster/build"
 	"github.com/countersign/countersign/hack/cluster/image"
 	"github.com/countersign/countersign/hack/cluster/local"
 	"github.com/countersign/countersign/test/benchmarks/testbed"
@@ -40,7 +41,7 @@ func Command(t framework.T) *cobra.Command {
 			if rounds < 1 || rounds > 20 {
 				return errors.New("use 1 to 20 rounds")
 			}
-			if local.BestForm() != local.Real {
+			if !build.CanRunContainers() {
 				fmt.Println("Skipping the benchmark at a client: it runs containers, which needs root on Linux.")
 				return nil
 			}
