@@ -4,8 +4,11 @@
 package framework
 
 import (
+	"cmp"
+	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"sync"
 
 	corev1 "k8s.io/api/core/v1"
@@ -57,4 +60,47 @@ func (l *SwitchLog) Seen() []string {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return slices.Clone(l.seen)
+}
+
+// blockingPolicy takes the namespace of a Service, its name, and the denial message.
+const blockingPolicy = `
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata: {name: block-%[1]s-%[2]s}
+spec:
+  matchConstraints:
+    namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: %[1]q}}
+    resourceRules: [{apiGroups: [""], apiVersions: [v1], resources: [services], resourceNames: [%[2]q], operations: [UPDATE]}]
+  validations: [{expression: object.spec.selector == oldObject.spec.selector, message: %[3]q}]
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata: {name: block-%[1]s-%[2]s}
+spec: {policyName: block-%[1]s-%[2]s, validationActions: [Deny]}
+`
+
+// BlockSwitches denies selector changes on the Service with the application's name, until unblock is called or t ends. The
+// operator can still record a switch, and update other Services. unblock does not wait for the API server to reload its policies.
+func (a *App) BlockSwitches(t T) (unblock func()) {
+	t.Helper()
+	const denial = "blocked by the test"
+	policy := fmt.Sprintf(blockingPolicy, a.Namespace, a.Name, denial)
+	a.KubectlApply(t, Admin, policy)
+	deletePolicy := a.KubectlCommand(Admin, "delete", "--ignore-not-found", "-f", "-")
+	deletePolicy.Stdin = policy
+	unblock = func() { a.Exec(t, deletePolicy) }
+	t.Cleanup(unblock)
+
+	patch := fmt.Sprintf(`{"metadata":{"annotations":{%q:"99"}},"spec":{"selector":{%q:"green","test":"block"}}}`,
+		v1alpha1.EpochAnnotation, v1alpha1.ColorLabel)
+	dryRun := a.quietKubectl("patch", "service", a.Name, "-n", a.Namespace, "--dry-run=server", "--as", OperatorUser,
+		"--type=merge", "-p", patch)
+	Eventually(t, "the API server denies a switch", func() error {
+		output, err := a.TryExec(t, dryRun)
+		if !strings.Contains(output, denial) {
+			return cmp.Or(err, errors.New(output))
+		}
+		return nil
+	})
+	return unblock
 }

@@ -103,27 +103,6 @@ func (a *app) withDeploymentMutation(t *testing.T, patch, marker string, during 
 	awaitMutation(false)
 }
 
-// blockSwitches lets the operator record a switch, but keeps it from changing the selector of the Service.
-func (a *app) blockSwitches(t *testing.T) (unblock func()) {
-	t.Helper()
-	const probe = `{"metadata":{"annotations":{"countersign.dev/epoch":"99"}},
-		"spec":{"selector":{"countersign.dev/color":"green","test":"hold"}}}`
-	unblock = a.createPolicy(t, a.Namespace, admissionPolicy{
-		namespaces: onlyNamespace(a.Namespace),
-		resource:   "services",
-		validation: "object.metadata.name != 'shop' || object.spec.selector == oldObject.spec.selector",
-	})
-	framework.Eventually(t, "the API server denies a switch", func() error {
-		output, err := a.QuietKubectl(t, "patch", "service", a.Name, "-n", a.Namespace, "--dry-run=server",
-			"--as", framework.OperatorUser, "--type=merge", "-p", probe)
-		if !strings.Contains(output, denialMessage) {
-			return cmp.Or(err, errors.New(output))
-		}
-		return nil
-	})
-	return unblock
-}
-
 // admissionPolicy applies to the creation and the update of a resource.
 type admissionPolicy struct {
 	// namespaces has the operator and the values of a requirement for the namespace's name.
@@ -134,8 +113,6 @@ type admissionPolicy struct {
 }
 
 func onlyNamespace(name string) string { return "operator: In, values: [" + name + "]" }
-
-const denialMessage = "denied by the test"
 
 const policyWithBinding = `
 apiVersion: API_VERSION
@@ -159,7 +136,7 @@ spec:
 func (a *app) createPolicy(t *testing.T, name string, policy admissionPolicy) (deletePolicy func()) {
 	t.Helper()
 	kind := "ValidatingAdmissionPolicy"
-	rules := fmt.Sprintf("validations: [{message: %q, expression: %q}]", denialMessage, policy.validation)
+	rules := fmt.Sprintf("validations: [{message: denied by the test, expression: %q}]", policy.validation)
 	actions := "validationActions: [Deny]"
 	if policy.mutation != "" {
 		kind = "MutatingAdmissionPolicy"

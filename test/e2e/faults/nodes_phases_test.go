@@ -85,7 +85,7 @@ func blockPromotion(t *testing.T, w *twins) {
 	w.Propose(t, "v2", onEachNode, withAdminService)
 	w.deployPlain(t, "v2", onEachNode)
 	w.awaitPlainRollout(t)
-	w.unblockSwitches = w.blockSwitches(t)
+	w.unblockSwitches = w.BlockSwitches(t)
 }
 
 func beginPromotion(t *testing.T, w *twins) {
@@ -101,7 +101,7 @@ func finishPromotion(t *testing.T, w *twins) {
 
 func blockRollback(t *testing.T, w *twins) {
 	observeV2(t, w)
-	w.unblockSwitches = w.blockSwitches(t)
+	w.unblockSwitches = w.BlockSwitches(t)
 }
 
 func beginRollback(t *testing.T, w *twins) {

@@ -30,7 +30,7 @@ type twins struct {
 	scenario nodeScenario
 
 	faultyNode, healthyNode string
-	// unblockSwitches is set by the scenarios that call blockSwitches.
+	// unblockSwitches is set by the scenarios that call BlockSwitches.
 	unblockSwitches func()
 }
 

@@ -107,14 +107,14 @@ func upgradeDuringApproval(t *testing.T, app *framework.App, chart string) (dige
 // killLeaderDuringPromotion kills the leader after it has recorded a switch, and before it has updated the Service. It returns
 // the epoch of the completed switch, because each denied attempt uses up one.
 func killLeaderDuringPromotion(t *testing.T, app *framework.App, digest string) (epoch int64) {
-	releaseHold := holdSwitches(t, app)
+	unblock := app.BlockSwitches(t)
 	app.Approve(t, framework.Security, digest)
 	app.Await(t, "the switch is recorded", func(r *v1alpha1.Release) bool {
 		recorded := r.Status.Switch
 		return recorded != nil && recorded.Epoch >= 2 && recorded.PatchTime == nil
 	})
 	killLeader(t, app.Cluster)
-	releaseHold()
+	unblock()
 	start := time.Now()
 	epoch = app.AwaitActive(t, digest).Status.Epoch
 	t.Logf("the next leader completed the switch after %.1f s", time.Since(start).Seconds())
