@@ -31,13 +31,21 @@ type podLog struct {
 	neededApproval map[string]bool
 	// planted has the names of the Pods from plantPod.
 	planted map[string]bool
+	// unprotected has those of them that ran beside a worker whose protection people had ended. The next Release may adopt them.
+	unprotected map[string]bool
 	// forged has the podLine of each template that the intruder changed in place. Its Pods have the labels of promoted content,
 	// so only the repair of the Deployment replaces them (I12).
 	forged map[string]bool
 }
 
 func newPodLog() podLog {
-	return podLog{promotedAt: map[string]int64{}, neededApproval: map[string]bool{}, planted: map[string]bool{}, forged: map[string]bool{}}
+	return podLog{
+		promotedAt:     map[string]int64{},
+		neededApproval: map[string]bool{},
+		planted:        map[string]bool{},
+		unprotected:    map[string]bool{},
+		forged:         map[string]bool{},
+	}
 }
 
 func hasRoutingLabel(p *corev1.Pod) bool {
@@ -119,6 +127,9 @@ func (o *oracle) promotedPodsStay(r record) {
 // listed Services. If it needed an approval to start, it terminates even without a Service.
 func (o *oracle) unapprovedPodsGo() {
 	s := o.sim
+	if worker := s.workerNamed("mail"); worker != nil && !labelled(worker) {
+		maps.Copy(o.unprotected, o.planted)
+	}
 	earlier := o.unapprovedSince
 	o.unapprovedSince = map[string]time.Duration{}
 	if !s.calm || len(s.running()) == 0 {
@@ -132,7 +143,8 @@ func (o *oracle) unapprovedPodsGo() {
 		}
 		o.unapprovedSince[p.Name] = cmp.Or(earlier[p.Name], o.elapsed)
 		if lasts := o.elapsed - o.unapprovedSince[p.Name]; lasts > goneWithin {
-			s.violate("I25", "Pod %s has run %s without an approval for %s, behind Service %q: %s", p.Name, imageOf(p), lasts, service, s.whyNot())
+			s.violate("I25", "Pod %s has run %s without an approval for %s, behind Service %q: %s",
+				p.Name, imageOf(p), lasts, service, s.whyNot())
 		}
 	}
 }
@@ -177,10 +189,10 @@ func (o *oracle) startedByApproval(p *corev1.Pod) bool {
 	return o.neededApproval[hash] && !isWanted
 }
 
-// mayRun reports whether the content of a Pod has been promoted, or has a current approval.
+// mayRun reports whether the content of a Pod has been promoted or adopted, or has a current approval.
 func (o *oracle) mayRun(p *corev1.Pod) bool {
 	wasActive := slices.ContainsFunc(o.activations, func(r v1alpha1.RevisionStatus) bool { return o.runsContentOf(p, r.Digest) })
-	if wasActive || o.forged[lineOfPod(p)] {
+	if wasActive || o.unprotected[p.Name] || o.forged[lineOfPod(p)] {
 		return true
 	}
 	rel := o.sim.release()

@@ -209,7 +209,8 @@ func (o *oracle) workersVerified(a *v1alpha1.ActiveStatus) {
 // a copy that the operator needs, the status must say so.
 func (s *sim) partsAtRest(rel *v1alpha1.Release) {
 	o := s.oracle
-	if s.lacksActiveCopy(rel) && slices.ContainsFunc(rel.Status.Parts, func(p v1alpha1.PartStatus) bool { return !p.UpToDate && p.Message != "" }) {
+	isReported := slices.ContainsFunc(rel.Status.Parts, func(p v1alpha1.PartStatus) bool { return !p.UpToDate && p.Message != "" })
+	if s.lacksActiveCopy(rel) && isReported {
 		return
 	}
 	if active, stalled := activeIn(rel), conditionOf(&rel.Status, v1alpha1.ConditionStalled); o.spoiled[storedName(active)] && s.storedRevision(active) == nil && o.offered[active].content != contentOf(rel.Spec) &&

@@ -128,7 +128,8 @@ func (o *oracle) notBesideOldWorker(r record) {
 // oldWorkerEnds checks I19: the old Pods of a worker end only when the operator runs that worker. With the strategy Recreate, they end first.
 func (o *oracle) oldWorkerEnds(r record) {
 	source := o.sim.parts.app.manifests[r.key.Name].(*appsv1.Deployment)
-	if name := partKey(kindDeployment, "mail").Name; source.Spec.Strategy.Type != appsv1.RecreateDeploymentStrategyType && o.sim.workerNamed("mail") == nil && o.tampered[name] == 0 {
+	isMissing := o.sim.workerNamed("mail") == nil && o.tampered[partKey(kindDeployment, "mail").Name] == 0
+	if source.Spec.Strategy.Type != appsv1.RecreateDeploymentStrategyType && isMissing {
 		o.sim.violate("I19", "the old Pods of %s are deleted, but nothing continues their work", r.key.Name)
 	}
 	o.sim.seen.add("old workers deleted")

@@ -76,7 +76,8 @@ func (s *sim) deleteAndReturn() {
 // activeWorkloads returns the Deployments and CronJobs of the active revision.
 func (s *sim) activeWorkloads() []client.Object {
 	active := s.release().Status.Active
-	workloads := slices.DeleteFunc(s.partObjects(), func(o client.Object) bool { return s.oracle.offered[active.Digest].parts[keyOf(o)] == "" })
+	promoted := s.oracle.offered[active.Digest].parts
+	workloads := slices.DeleteFunc(s.partObjects(), func(o client.Object) bool { return promoted[keyOf(o)] == "" })
 	if s.parts.app.colorless {
 		return workloads
 	}
