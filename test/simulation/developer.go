@@ -154,7 +154,7 @@ func (s *sim) develop() {
 			rel.Spec.Replicas = ptr(1 + small%4)
 		case n == 16:
 			rel.Spec.Paused = true
-		case n == 18 && len(rel.Spec.Services) > 0 && !names(rel, "shop-api"):
+		case n == 18 && !s.parts.app.colorless && !names(rel, "shop-api"):
 			rel.Spec.Services = append(rel.Spec.Services, v1alpha1.ServiceRef{Name: "shop-api"})
 		case n == 18 && names(rel, "shop-api"):
 			rel.Spec.Services = rel.Spec.Services[:1]
