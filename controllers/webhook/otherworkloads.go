@@ -26,6 +26,7 @@ import (
 	"github.com/countersign/countersign/internal/workload/application"
 	"github.com/countersign/countersign/internal/workload/hook"
 	"github.com/countersign/countersign/internal/workload/otherworkloads"
+	"github.com/countersign/countersign/internal/workload/servicespec"
 )
 
 // OtherWorkloadsPath is the URL path of the webhook for workloads that belong to no Release.
@@ -125,31 +126,39 @@ func (w *Webhook) handleOtherWorkload(ctx context.Context, req admission.Request
 			"First ask the platform team for an exception in spec.otherWorkloads that allows the new Pods.", kindAndName(req)))
 	}
 	warning := otherWorkloadWarning(req, &workload, verdict, release)
-	if verdict.Refused() && req.Operation == admissionv1.Create && req.Kind.Kind != "Job" {
-		warning += w.describeServicesOf(ctx, req.Namespace, workload.Spec.Template)
+	if req.Operation == admissionv1.Create && req.Kind.Kind != "Job" {
+		warning += w.describeServicesOf(ctx, req.Namespace, workload.Spec.Template, verdict.Refused())
 	}
 	return allowed.WithWarnings(warning)
 }
 
 // describeServicesOf returns a sentence with the Services that wait for the Pods of a template, or is empty. template can be nil.
-func (w *Webhook) describeServicesOf(ctx context.Context, namespace string, template *corev1.PodTemplateSpec) string {
+// A Service that a Release routes, for example one that a rollback has left over, waits even if the Pods may run.
+func (w *Webhook) describeServicesOf(ctx context.Context, namespace string, template *corev1.PodTemplateSpec, isDenied bool) string {
 	if template == nil || w.Live == nil {
 		return ""
 	}
 	ctx, cancel := forOptionalReads(ctx, apiServerTimeout/2)
 	defer cancel()
 
+	matches := func(selector map[string]string) bool {
+		return len(selector) > 0 && labels.SelectorFromValidatedSet(selector).Matches(labels.Set(template.Labels))
+	}
 	var names []string
 	for svc, err := range paging.List[*corev1.Service](ctx, w.Live, &corev1.ServiceList{}, chartLimits, client.InNamespace(namespace)) {
 		if err != nil {
 			break // a list that has failed or is incomplete costs only a warning
 		}
-		if len(svc.Spec.Selector) > 0 && labels.SelectorFromValidatedSet(svc.Spec.Selector).Matches(labels.Set(template.Labels)) {
+		selectsPods := !isDenied && matches(svc.Spec.Selector)
+		if matches(servicespec.Selector(svc)) && !selectsPods {
 			names = append(names, "Service "+svc.Name)
 		}
 	}
 	if len(names) == 0 {
 		return ""
+	}
+	if !isDenied {
+		return ". Until a promotion, it gets no traffic from " + wording.Few(names, 3)
 	}
 	return ". Its Pods are needed by " + wording.Few(names, 3)
 }

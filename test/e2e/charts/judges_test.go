@@ -348,6 +348,9 @@ func judgeAfter(twin, ours snapshot, varying variations) (findings []finding) {
 	got := ours.describeOutcome()
 	for _, id := range sets.List(sets.KeySet(want).Union(sets.KeySet(got))) {
 		details := compareFacts("the twin has", want[id], got[id], varying)
+		if want[id] == nil {
+			details = []string{"is active, but not in the twin"}
+		}
 		if len(details) > 0 {
 			findings = append(findings, finding{judge: after, object: id, details: details, impact: assessImpact(want[id], got[id], details)})
 		}
@@ -358,12 +361,11 @@ func judgeAfter(twin, ours snapshot, varying variations) (findings []finding) {
 // judgeLeftOver holds if exactly the expected Services still belong to a Release that does not list them, and are protected.
 func judgeLeftOver(twin, ours snapshot, expected sets.Set[string]) (findings []finding) {
 	protected := sets.New[string]()
-	for _, service := range slices.DeleteFunc(objectsOf[*corev1.Service](ours), isPreview) {
-		release := ours.releaseOf(service)
-		if release == nil || v1alpha1.HasService(release.Spec.Services, service.Name) {
+	for _, service := range objectsOf[*corev1.Service](ours) {
+		id := idOf(service)
+		if !ours.isLeftOver(id) {
 			continue
 		}
-		id := idOf(service)
 		if service.Labels[v1alpha1.DeletableLabel] == "" {
 			protected.Insert(id)
 		}

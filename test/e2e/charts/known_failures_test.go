@@ -63,6 +63,11 @@ var knownFailures = knownFailureList{
 		object: "CronJob invoices", detail: "running = 0, but before 1",
 		reason: adoptionStopsCronJob,
 	},
+	{
+		chart: "forgotten-service", change: "forget the Release with admin.enabled=false", judge: after,
+		object: "Service shop-admin", detail: "is active, but not in the twin",
+		reason: serviceStaysSilently,
+	},
 }
 
 const (
@@ -70,6 +75,7 @@ const (
 	routeChangesEarly    = "a route gets the new port immediately, but its Service only at the promotion"
 	dependencyIsPruned   = "Helm deletes an object that the active revision still needs, before the approval"
 	removalBlocksRelease = "removing a listed Deployment from the chart creates no candidate, and blocks the Release until it is edited"
+	serviceStaysSilently = "Helm sends no request for a kept Service, so nothing warns if the Release still lists one that the chart lacks"
 	adoptionStopsCronJob = "under regulated, an adopted CronJob without Pods is suspended until the first promotion, with no warning"
 )
 

@@ -89,13 +89,14 @@ func (r *result) hasFinding(j judge) bool {
 // accepts reports whether a finding is a deliberate difference of which Helm has warned. The test cannot tell what a warning
 // says about the object that it names, so a warning only excuses a minor difference in the final state.
 //
-// The exception is a new workload that the team has not added to the Release. It need not serve yet.
+// The exception is a new workload that the team has not added to the Release. It need not serve yet, and neither
+// need its Service, which can be left over from a rollback.
 func (r *result) accepts(f finding) bool {
 	isAboutFinalState := f.judge == after || f.judge == gone
 	if !isAboutFinalState || f.isSilent(r.messages) {
 		return false
 	}
-	isUnlisted := r.change.forgetful && r.before[f.object] == nil
+	isUnlisted := r.change.forgetful && (r.before[f.object] == nil || r.before.isLeftOver(f.object))
 	return f.impact == minor || (f.impact == unavailable && isUnlisted)
 }
 

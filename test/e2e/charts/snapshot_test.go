@@ -140,6 +140,16 @@ func (s snapshot) releaseOf(object scaffold.Object) *v1alpha1.Release {
 	return release
 }
 
+// isLeftOver reports whether an object is a team's Service that belongs to a Release which does not list it.
+func (s snapshot) isLeftOver(id string) bool {
+	service, isService := s[id].(*corev1.Service)
+	if !isService || isPreview(service) {
+		return false
+	}
+	release := s.releaseOf(service)
+	return release != nil && !v1alpha1.HasService(release.Spec.Services, service.Name)
+}
+
 // workloadOf returns the ID of the chart's object for which a Pod or a CronJob runs: "Deployment shop" for a Pod of shop-blue.
 func (s snapshot) workloadOf(object scaffold.Object) string {
 	if release := s.releaseOf(object); release != nil {
