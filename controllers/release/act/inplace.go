@@ -25,6 +25,8 @@ import (
 const defaultDeadline = 600
 
 // applyInPlace writes an in-place Deployment or CronJob, and records what admission made of it.
+//
+//guard:i19
 func (a *Actor) applyInPlace(ctx context.Context, rel *v1alpha1.Release, p effect.ApplyInPlace) error {
 	slot := p.Seen.Slot
 	if p.Content == nil {
@@ -66,6 +68,8 @@ func inPlaceAnnotations(p effect.ApplyInPlace) map[string]string {
 }
 
 // buildInPlace returns the Deployment or CronJob with the content of a write.
+//
+//guard:i19
 func buildInPlace(rel *v1alpha1.Release, p effect.ApplyInPlace, owners []metav1.OwnerReference) client.Object {
 	object := caches.BlankInstance(rel, p.Seen.Slot)
 	object.SetLabels(p.Seen.Slot.Labels(rel.Name))

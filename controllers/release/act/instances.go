@@ -64,6 +64,7 @@ func (a *Actor) writeInstance(ctx context.Context, w *instanceWrite) (world.Temp
 	}, nil
 }
 
+//guard:i1
 func (w *instanceWrite) lostDigest(stored client.Object) (container string) {
 	return imageref.LostDigest(new(resolved.ContentOf(w.wanted)).Pod().Spec, new(resolved.ContentOf(stored)).Pod().Spec)
 }

@@ -180,6 +180,8 @@ func (u *State) awaitsVerification(staying []*world.Instance) bool {
 }
 
 // hasNoServices reports whether the application never had a Service that could keep it running.
+//
+//guard:i17
 func (u *State) hasNoServices() bool {
 	if active := u.serving.Active; active != nil {
 		return len(active.Services) == 0 && len(active.PortHashes) == 0

@@ -13,6 +13,7 @@ import (
 	"github.com/countersign/countersign/internal/rollout/world"
 )
 
+//guard:i25
 func (v *State) stateOf(instance *world.Instance, pod *world.Pod) v1alpha1.ContentState {
 	return v1alpha1.StateOfContent(v.status.PodContent, instance.Slot.Workload, pod.ContentHash)
 }
@@ -31,6 +32,7 @@ func (v *State) record(workload, hash string, state v1alpha1.ContentState) {
 	}
 }
 
+//guard:i25
 func (v *State) recordIfNew(workload, hash string, state v1alpha1.ContentState) {
 	if v1alpha1.StateOfContent(v.status.PodContent, workload, hash) == "" {
 		v.record(workload, hash, state)
@@ -119,6 +121,7 @@ func (v *State) recordRestoredContent(completed *v1alpha1.SwitchStatus) {
 	}
 }
 
+//guard:i25
 func (v *State) adoptPodsOf(instance *world.Instance) {
 	v.recordIfNew(instance.Slot.Workload, instance.RevisionHash, v1alpha1.ContentPromoted)
 	for _, pod := range instance.Pods {

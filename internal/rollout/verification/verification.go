@@ -171,11 +171,14 @@ func (v *State) graceAfterRevocation(instance *world.Instance) (seconds int64) {
 	return graceOfSurvivor
 }
 
+//guard:i25
 func wantsPodsOf(instance *world.Instance, hash string) bool {
 	return instance.Exists && !instance.Foreign && instance.RevisionHash == hash && instance.Replicas > 0
 }
 
 // wasRemoved reports whether the active revision is known to lack a workload, and its Deployment has been deleted.
+//
+//guard:i25
 func (v *State) wasRemoved(instance *world.Instance) bool {
 	if instance.Exists || v.status.Active == nil {
 		return false

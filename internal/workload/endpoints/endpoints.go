@@ -90,8 +90,10 @@ func (p Pod) stateIn(ledger []v1alpha1.PodContent) v1alpha1.ContentState {
 
 func (s Service) slot() v1alpha1.Slot { return v1alpha1.SlotOf(v1alpha1.Deployment, s.Selector) }
 
+//guard:i25
 func (s Service) overlaps() bool { return s.Selector[v1alpha1.RoutableLabel] != "" }
 
+//guard:i25
 func (s Service) selects(slot v1alpha1.Slot) bool {
 	if s.overlaps() {
 		return slot.Color != ""
