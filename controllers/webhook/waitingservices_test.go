@@ -28,7 +28,7 @@ func TestANewWorkloadIsWarnedOfALeftOverService(t *testing.T) {
 	template := &corev1.PodTemplateSpec{ObjectMeta: metav1.ObjectMeta{Labels: podLabels}}
 	for isDenied, want := range map[bool]string{
 		false: ". Until a promotion, it gets no traffic from Service api",
-		true:  ". Its Pods are needed by Service api and Service plain",
+		true:  ". Its Pods are needed by Service api, Service plain",
 	} {
 		if got := w.describeServicesOf(t.Context(), "shop", template, isDenied); got != want {
 			t.Errorf("with isDenied=%t, got %q, want %q", isDenied, got, want)
