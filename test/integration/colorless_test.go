@@ -127,9 +127,10 @@ func TestAServiceStaysProtectedUntilAPersonLeaves(t *testing.T) {
 				t.Errorf("the Service selects %v", stored)
 			}
 			s.awaitEndpoints(t, "api", "api:v1")
-			framework.ExpectDenied(t, "a pause", s.patch("bot", s.oneOf(t, "deployments", ""), `{"spec":{"paused":true}}`), "belongs to Release")
-			slice := s.object("discovery.k8s.io/v1", "EndpointSlice", "own", fieldsOf{"labels": fieldsOf{"kubernetes.io/service-name": "api"}},
-				fieldsOf{"addressType": "IPv4"})
+			framework.ExpectDenied(t, "a pause", s.patch("bot", s.oneOf(t, "deployments", ""), `{"spec":{"paused":true}}`),
+				"belongs to Release")
+			slice := s.object("discovery.k8s.io/v1", "EndpointSlice", "own",
+				fieldsOf{"labels": fieldsOf{"kubernetes.io/service-name": "api"}}, fieldsOf{"addressType": "IPv4"})
 			framework.ExpectDenied(t, "an EndpointSlice", s.TryApply(t, "admin", slice), "You cannot add endpoints to Service api")
 		})
 		t.Run("the Release returns without approvals or new Pods", func(t *testing.T) {
@@ -145,7 +146,9 @@ func TestAServiceStaysProtectedUntilAPersonLeaves(t *testing.T) {
 			newPlugin(t, s.shop).says(t, "dev", true, words("leave shop"), "runs without Countersign")
 			chartParts{s.shop}.awaitPods(t, v1alpha1.ReleaseLabel, 0)
 			s.awaitEndpoints(t, "api", "api:v1")
-			framework.Eventually(t, "the Service is unprotected", func() error { return s.TryApply(t, "bot", s.service(t, "api", "other")) })
+			framework.Eventually(t, "the Service is unprotected", func() error {
+				return s.TryApply(t, "bot", s.service(t, "api", "other"))
+			})
 			s.awaitEndpoints(t, "api", "other:unapproved")
 		})
 	})
@@ -162,7 +165,8 @@ func TestRestoreWithoutColors(t *testing.T) {
 	s := apiShop{emptyShop(t)}
 	s.addThirdApprover(t)
 	s.restore(t, old.backUp(t), false)
-	restored := s.Await(t, "the restore is pending", func(r *v1alpha1.Release) bool { return r.Status.Restore != nil }).Status.Restore.Digest
+	pending := s.Await(t, "the restore is pending", func(r *v1alpha1.Release) bool { return r.Status.Restore != nil })
+	restored := pending.Status.Restore.Digest
 	deployed := s.partObject(t, "deployments", "api")
 	s.Annotate(t, "admin", v1alpha1.RestoreAnnotation, restored)
 	s.AwaitActive(t, restored)

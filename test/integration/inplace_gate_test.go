@@ -159,7 +159,8 @@ func TestAVetoTerminatesAnInPlaceWorkload(t *testing.T) {
 			})
 
 			owner := s.Pods(t, client.MatchingLabels{v1alpha1.PartLabel: "api"})[0].OwnerReferences[0]
-			secondOwner := `[{"op":"add","path":"/metadata/ownerReferences/-","value":{"apiVersion":"v1","kind":"Service","name":"a","uid":"a"}}]`
+			secondOwner := `[{"op":"add","path":"/metadata/ownerReferences/-",
+				"value":{"apiVersion":"v1","kind":"Service","name":"a","uid":"a"}}]`
 			_, err := s.people["mallory"].resource("replicasets", s.Namespace).
 				Patch(framework.Context(), owner.Name, types.JSONPatchType, []byte(secondOwner), metav1.PatchOptions{})
 			framework.ExpectDenied(t, "a second owner of the ReplicaSet", err, "belongs to Release shop")
