@@ -61,7 +61,7 @@ func TestPluginShowsParts(t *testing.T) {
 	const migrate = `[{name: migrate, job: {template: {spec: {containers: [{name: app, image: "countersign.local/demoapp:v2"}]}}}}]`
 	apply(strings.NewReplacer("VERSION", "v2", "SCHEDULE", "0 0 2 1 *", "STEPS", migrate).Replace(partsForPlugin))
 	p.says(t, "dev", true, words("wait shop --for tested --timeout 2m"))
-	p.says(t, "alice", true, words("diff shop"), "(in worker main): v1 → v2", "(in CronJob invoices): 0 0 1 1 * → 0 0 2 1 *", "Runs the new step migrate", "Verified: these")
+	p.says(t, "alice", true, words("diff shop"), "(in worker shop): v1 → v2", "(in CronJob invoices): 0 0 1 1 * → 0 0 2 1 *", "Runs the new step migrate", "Verified: these")
 }
 
 // reading makes the first container of a Release read a ConfigMap.

@@ -308,7 +308,6 @@ func TestReloaderAndVPA(t *testing.T) {
 		return nil
 	})
 	framework.ExpectDenied(t, "a resize by a person", resize("dev"), "cannot resize")
-	framework.ExpectDenied(t, "a restart by a person", s.patchDeployment(t, "dev", "shop-blue", reloadByVariable), "belongs to Release shop")
 	t.Run("sec/293 a restart changes nothing else", func(t *testing.T) {
 		framework.ExpectDenied(t, "a restart with another image",
 			s.patchDeployment(t, "bot", "shop-blue", strings.Replace(reloadByVariable, `"env"`, `"image":"evil","env"`,
@@ -317,6 +316,8 @@ func TestReloaderAndVPA(t *testing.T) {
 		framework.ExpectDenied(t, "a request in the program's name", s.patchDeployment(t, "dev", "shop-blue", forged), "another user")
 		s.restartsBy(t, "bot", "shop-blue", reloadByVariable, "blue")
 		s.awaitRestart(t, 1, bot)
+		s.restartsBy(t, "dev", "shop-blue", strings.Replace(reloadByVariable, `"1"`, `"2"`, 1), "blue")
+		s.awaitRestart(t, 2, email("dev"))
 	})
 
 	s.Apply(t, "dev", s.manifest(t, "v2"))
