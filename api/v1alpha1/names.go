@@ -67,9 +67,10 @@ const (
 	HookLabel = "countersign.dev/hook"
 	// HookAnnotation, on that Secret, describes the hook. On a hook Job, it says that the webhook keeps the Job from starting Pods.
 	HookAnnotation = "countersign.dev/hook"
-	// PartLabel is the name of a worker or CronJob. It is on the object that runs the part, and on its
-	// Jobs and Pods. These Pods have no color.
+	// PartLabel is the name of an in-place Deployment's workload. It is on that Deployment and its Pods, and Services select it.
 	PartLabel = "countersign.dev/part"
+	// CronJobLabel is the name of a CronJob's workload. It is on that CronJob, its Jobs and their Pods. No Service selects it.
+	CronJobLabel = "countersign.dev/cronjob"
 	// ContentLabel, on the Pods of a worker, is a hash of their template. It shows which Pods are new.
 	ContentLabel = "countersign.dev/content"
 	// PartHashAnnotation, on the object that runs a part, is the hash of the content that the operator

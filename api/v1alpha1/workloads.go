@@ -244,9 +244,25 @@ func (s Slot) ObjectName(release string) string {
 //guard:i4
 func (s Slot) Labels(release string) map[string]string {
 	if s.IsInPlace() {
-		return map[string]string{ReleaseLabel: release, PartLabel: s.Workload}
+		return map[string]string{ReleaseLabel: release, WorkloadLabel(s.Kind): s.Workload}
 	}
 	return map[string]string{ReleaseLabel: release, ColorLabel: cmp.Or(string(s.Color), ColorNone)}
+}
+
+// WorkloadLabel returns the key of the label that names an in-place workload. The kinds have different keys, so that the Pod of a
+// CronJob cannot get the traffic of a later Deployment with the same name.
+//
+//guard:i4
+func WorkloadLabel(kind ConfigKind) string {
+	if kind == CronJobKind {
+		return CronJobLabel
+	}
+	return PartLabel
+}
+
+// HasWorkloadLabel reports whether labels are those of an in-place workload of either kind.
+func HasWorkloadLabel(labels map[string]string) bool {
+	return labels[PartLabel] != "" || labels[CronJobLabel] != ""
 }
 
 // SlotOf is the inverse of Slot.Labels, for the labels of an object or for a selector. It returns the zero value if they name no slot.
@@ -256,7 +272,7 @@ func SlotOf(kind ConfigKind, labels map[string]string) Slot {
 	if color := Color(labels[ColorLabel]); color == Blue || color == Green {
 		return Slot{Kind: kind, Workload: labels[ReleaseLabel], Color: color}
 	}
-	if name := labels[PartLabel]; name != "" {
+	if name := labels[WorkloadLabel(kind)]; name != "" {
 		return Slot{Kind: kind, Workload: name}
 	}
 	return Slot{}

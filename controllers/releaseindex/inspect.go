@@ -126,9 +126,10 @@ func (in *inspection) inspectObject(ctx context.Context, c client.Writer, o runt
 		in.addFinding("replicaset/"+o.Name, o.Spec.Template.Labels, regular, nil)
 	case *batchv1.CronJob:
 		podLabels := o.Spec.JobTemplate.Spec.Template.Labels
-		name, selector := workloadOf(podLabels)
-		regular := o.Name == name && selector[v1alpha1.PartLabel] != ""
-		in.addFinding("cronjob/"+o.Name, podLabels, regular, []string{name})
+		slot := v1alpha1.SlotOf(v1alpha1.CronJobKind, podLabels)
+		hasNameOfSlot := slot.IsInPlace() && o.Name == slot.ObjectName(podLabels[v1alpha1.ReleaseLabel])
+		hasRoutingLabel := podLabels[v1alpha1.PartLabel]+podLabels[v1alpha1.ColorLabel]+podLabels[v1alpha1.RoutableLabel] != ""
+		in.addFinding("cronjob/"+o.Name, podLabels, hasNameOfSlot && !hasRoutingLabel, nil)
 	case *batchv1.Job:
 		// Its result could be forged, and people may not delete it. The operator runs a missing check again.
 		// A Service can also select its Pods.
@@ -225,7 +226,7 @@ func (in *inspection) addFinding(object string, labels map[string]string, regula
 	}
 }
 
-// workloadOf returns the name of the Deployment or CronJob that runs Pods with these labels, and the labels that select them.
+// workloadOf returns the name of the Deployment that runs Pods with these labels, and the labels that select them.
 // The name is empty if the operator creates no such Pods.
 func workloadOf(labels map[string]string) (name string, selector map[string]string) {
 	release := labels[v1alpha1.ReleaseLabel]

@@ -8,13 +8,14 @@ import (
 	"testing"
 	"time"
 
-	"github.com/countersign/countersign/api/v1alpha1"
 	appsv1 "k8s.io/api/apps/v1"
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/countersign/countersign/api/v1alpha1"
 )
 
 func prod(labels map[string]string) *corev1.Namespace {
@@ -107,9 +108,10 @@ func TestInspection(t *testing.T) {
 	mailSet.OwnerReferences[0].Name = "shop-mail-active"
 	mailPod := pod(mail)
 	mailPod.OwnerReferences = []metav1.OwnerReference{*metav1.NewControllerRef(mailSet, appsv1.SchemeGroupVersion.WithKind("ReplicaSet"))}
-	cronJob := func(name string) *batchv1.CronJob {
+	scheduled := map[string]string{v1alpha1.ReleaseLabel: "shop", v1alpha1.CronJobLabel: "mail"}
+	cronJob := func(name string, podLabels map[string]string) *batchv1.CronJob {
 		c := &batchv1.CronJob{ObjectMeta: named(name, nil)}
-		c.Spec.JobTemplate.Spec.Template.Labels = mail
+		c.Spec.JobTemplate.Spec.Template.Labels = podLabels
 		return c
 	}
 	for name, tc := range map[string]struct {
@@ -121,11 +123,12 @@ func TestInspection(t *testing.T) {
 		"the color of a deleted Release":      {objects: []client.Object{color(), set(pods, blue, true), pod(pods)}, spent: []string{"abc"}},
 		"a Pod that uses the name of a copy":  {objects: []client.Object{holder}, spent: []string{"shop-a-1.countersign-copy"}},
 		"the worker of a backup":              {objects: []client.Object{deployment("shop-mail-active", mail, mail), mailSet, mailPod}},
-		"the CronJob of a backup":             {objects: []client.Object{cronJob("shop-mail-active")}, spent: []string{"shop-mail-active"}},
+		"the CronJob of a backup":             {objects: []client.Object{cronJob("shop-mail-active", scheduled)}},
+		"a CronJob that a Service can select": {objects: []client.Object{cronJob("shop-mail-active", mail)}, planted: "cronjob/shop-mail-active"},
 		"an in-place Pod without an owner":    {objects: []client.Object{pod(mail)}, planted: "pod/pod"},
 		"an in-place Pod with a forged owner": {objects: []client.Object{mailPod}, planted: "pod/pod"},
 		"a worker that a Service can select":  {objects: []client.Object{deployment("shop-mail-active", mail, routable)}, planted: "deployment/shop-mail-active"},
-		"a CronJob with another name":         {objects: []client.Object{cronJob("mine")}, planted: "cronjob/mine"},
+		"a CronJob with another name":         {objects: []client.Object{cronJob("mine", scheduled)}, planted: "cronjob/mine"},
 		"a Deployment with another name":      {objects: []client.Object{deployment("mine", blue, pods)}, planted: "deployment/mine"},
 		"a Deployment with another selector":  {objects: []client.Object{deployment("shop-blue", app, pods)}, planted: "deployment/shop-blue"},
 		"a Deployment that orphans":           {objects: []client.Object{deployment("shop-blue", blue, pods, "orphan")}, planted: "deployment/shop-blue"},

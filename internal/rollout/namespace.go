@@ -54,10 +54,6 @@ func (i *inspection) findNamespaceFaults() {
 		// A copy from a backup has the name that another Release gave it, and an administrator has confirmed its data.
 		return c.Copy == configcopy.CopyName(owner, c.Original(), c.Hash)
 	}
-	// The Pods of a CronJob have the same routing labels as those of an in-place Deployment with its name.
-	namesake := world.Find(i.in.Spec.Contents(), func(w *v1alpha1.Workload) bool {
-		return w.Kind == v1alpha1.Deployment && slices.Contains(untrusted, w.Slot(v1alpha1.Blue).ObjectName(owner.Name))
-	})
 	switch {
 	case !i.in.Namespace.Passed:
 		i.out.BlockUngoverned()
@@ -67,10 +63,5 @@ func (i *inspection) findNamespaceFaults() {
 			"Before Countersign protected namespace %s, somebody created objects with the labels or names of this revision",
 			owner.Namespace).
 			Advise("Delete the Release and create it again")
-	case namesake != nil:
-		i.out.Block(v1alpha1.ReasonNamespaceNotGoverned,
-			"Before Countersign protected namespace %s, it had a CronJob with the Pod labels of workload %s",
-			owner.Namespace, namesake.Name).
-			Advise("Rename the workload in the Release")
 	}
 }

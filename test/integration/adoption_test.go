@@ -280,7 +280,7 @@ func TestCronJobKeepsItsScheduleWhileAnAdoptionWaits(t *testing.T) {
 		set("spec.schedule", "0 0 2 1 *")(next)
 		s.change(t, next)
 		s.ranLongAgo(t, ours)
-		s.awaitPods(t, "app=invoices,"+v1alpha1.PartLabel, 1)
+		s.awaitPods(t, "app=invoices,"+v1alpha1.CronJobLabel, 1)
 		if pods := fmt.Sprint(s.list(t, "pods")); strings.Contains(pods, "invoices-v2") {
 			t.Errorf("a Pod runs the unapproved change: %s", pods)
 		}

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	discoveryv1 "k8s.io/api/discovery/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -154,9 +155,7 @@ func TestAVetoTerminatesAnInPlaceWorkload(t *testing.T) {
 			digest := s.AwaitCandidate(t)
 			s.Approve(t, "alice", digest)
 			s.Approve(t, "bob", digest)
-			s.Await(t, "the workload has started", func(*v1alpha1.Release) bool {
-				return slices.ContainsFunc(s.Pods(t, client.MatchingLabels{v1alpha1.PartLabel: "api"}), framework.IsReady)
-			})
+			s.awaitEndpoints(t, "api", "api:"+version)
 
 			owner := s.Pods(t, client.MatchingLabels{v1alpha1.PartLabel: "api"})[0].OwnerReferences[0]
 			secondOwner := `[{"op":"add","path":"/metadata/ownerReferences/-",
@@ -170,6 +169,7 @@ func TestAVetoTerminatesAnInPlaceWorkload(t *testing.T) {
 
 			s.Reject(t, "bob", digest)
 			s.awaitTermination(t, "api:"+version)
+			s.awaitEndpoints(t, "api")
 		})
 		if !passed {
 			return
@@ -177,13 +177,51 @@ func TestAVetoTerminatesAnInPlaceWorkload(t *testing.T) {
 	}
 
 	t.Run("sec/980 the Service reaches only the promoted fix", func(t *testing.T) {
-		framework.Must(t, s.patch("mallory", "deployments/shop-api-active", `{"metadata":{"finalizers":null}}`))
+		framework.Eventually(t, "the ReplicaSets are gone, so that the last finalizer can go", func() error {
+			return s.patch("mallory", "deployments/shop-api-active", `{"metadata":{"finalizers":null}}`)
+		})
 		s.applyAPI(t, "mallory", "clean")
 		s.ship(t, "v2", servesAPI)
 		s.awaitEndpoints(t, "api", "api:clean")
 		framework.Must(t, s.patch("mallory", "deployments/api", `{"spec":{"replicas":0}}`))
 		s.awaitEndpoints(t, "api")
 	})
+}
+
+// The ReplicaSet has no Pod by which the operator could find it, because its ServiceAccount is missing.
+func TestAVetoDeletesADormantReplicaSet(t *testing.T) {
+	sharedPool.join(t)
+	s := openAPIShop(t)
+	s.regulate(t, "")
+	s.applyAPI(t, "mallory", "vetoed", set("spec.template.spec.serviceAccountName", "later"))
+	s.Apply(t, "mallory", s.manifest(t, "v1", servesAPI, startsNever))
+	digest := s.AwaitCandidate(t)
+	s.Approve(t, "alice", digest)
+	s.Approve(t, "bob", digest)
+	var sets appsv1.ReplicaSetList
+	listSets := func() []appsv1.ReplicaSet {
+		filters := []client.ListOption{client.InNamespace(s.Namespace), client.HasLabels{v1alpha1.PartLabel}}
+		framework.Must(t, s.Client(t, framework.Admin).List(framework.Context(), &sets, filters...))
+		return sets.Items
+	}
+	framework.Eventually(t, "the workload has a ReplicaSet", func() error {
+		if n := len(listSets()); n != 1 {
+			return fmt.Errorf("it has %d", n)
+		}
+		return nil
+	})
+	framework.Must(t, s.patch("mallory", "deployments/shop-api-active", addFinalizer))
+	framework.Must(t, s.patch("mallory", "replicasets/"+sets.Items[0].Name, addFinalizer))
+
+	s.Reject(t, "bob", digest)
+	framework.Eventually(t, "the ReplicaSet can start no Pod", func() error {
+		if dormant := listSets()[0]; dormant.DeletionTimestamp == nil {
+			return fmt.Errorf("%s is not deleted", dormant.Name)
+		}
+		return nil
+	})
+	err := s.patch("mallory", "deployments/shop-api-active", addFinalizer)
+	framework.ExpectDenied(t, "the removal of the finalizer foregroundDeletion", err, "belongs to Release shop")
 }
 
 // After a Release has left, its team can change the image of its Deployment. The template keeps the label of the approved content.

@@ -202,13 +202,13 @@ func TestPlantedInPlaceWorkloads(t *testing.T) {
 		s.awaitEndpoints(t, "api", "api:v1")
 		s.awaitGone(t, "jobs", "planted")
 	})
-	t.Run("sec/701 a CronJob blocks the name", func(t *testing.T) {
+	t.Run("sec/701 a CronJob with routing labels blocks the Release", func(t *testing.T) {
 		namespace := plane.newNamespaceWith(t, "{}")
 		plane.install(t, object(t, cronJobManifest("shop-api-active, namespace: "+namespace, "{}", podLabels, podLabels)))
 		s := govern(t, namespace)
 		s.Apply(t, "dev", s.manifest(t, "v1", onlyAPI))
 		s.Await(t, "the Release stalls", func(r *v1alpha1.Release) bool {
-			return strings.Contains(framework.Describe(r), "a CronJob with the Pod labels of workload api")
+			return strings.Contains(framework.Describe(r), "cronjob/shop-api-active")
 		})
 	})
 }

@@ -12,7 +12,7 @@ import (
 
 const (
 	ofWorker  = "{countersign.dev/release: shop, countersign.dev/part: mail}"
-	ofCronJob = "{countersign.dev/release: shop, countersign.dev/part: invoices}"
+	ofCronJob = "{countersign.dev/release: shop, countersign.dev/cronjob: invoices}"
 )
 
 // cronJobManifest returns a CronJob with labels for itself, its Jobs and their Pods.
@@ -72,7 +72,8 @@ func partGuardRules() []rule {
 		policy: workloadPolicy, row: "sec/985", says: " cannot give the Pods of ",
 		refused: []attempt{
 			{what: "a Deployment that looks abandoned", who: "dev",
-				create: workloadText("Deployment", "shop-invoices-active", "{countersign.dev/part: invoices}", ofCronJob)},
+				create: workloadText("Deployment", "shop-api-active", "{countersign.dev/part: api}",
+					"{countersign.dev/release: shop, countersign.dev/part: api}")},
 		},
 		admitted: []attempt{{what: "other Pod labels", who: "dev", create: workloadText("Deployment", "made", "{}", "{app: a}")}},
 	}, {
@@ -125,6 +126,7 @@ func partGuardRules() []rule {
 		refused: []attempt{
 			{what: "kubectl create job --from, with any template", who: "dev", create: jobText("made", ofCronJob, ofCronJob)},
 			{what: "a Job that claims to come from a backup", who: "admin", create: transform(jobText("made", ofCronJob, ofCronJob), restored)},
+			{what: "a scheduled Job whose Pods a Service selects", who: "cronjob-controller", create: jobText("made", ofCronJob, ofWorker)},
 			{what: "a scheduled Job whose Pods pass for a check", who: "cronjob-controller", create: jobText("made", ofCronJob, testLabels)},
 			{what: "more Pods for a run", who: "dev", on: "jobs/shop-invoices-active-1", change: set("spec.parallelism", int64(5))},
 		},

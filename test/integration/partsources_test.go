@@ -140,8 +140,8 @@ func TestWorkloadRefsOfParts(t *testing.T) {
 		s.awaitField(t, "cronjobs", "shop-purge-active", "spec.suspend", true)
 		s.awaitField(t, "cronjobs", "shop-invoices-active", "spec.suspend", false)
 		s.ranLongAgo(t, "shop-invoices-active")
-		s.awaitPods(t, "app=invoices,"+v1alpha1.PartLabel, 1)
-		s.awaitPods(t, "app=invoices,!"+v1alpha1.PartLabel, 0)
+		s.awaitPods(t, "app=invoices,"+v1alpha1.CronJobLabel, 1)
+		s.awaitPods(t, "app=invoices,!"+v1alpha1.CronJobLabel, 0)
 	})
 	s.AwaitStable(t)
 	t.Run("the manifests size and suspend without an approval", func(t *testing.T) {

@@ -108,7 +108,7 @@ func selectorForLogs(rel *v1alpha1.Release, ofCandidate bool, part string) (stri
 	ofRelease := v1alpha1.ReleaseLabel + "=" + rel.Name + ","
 	switch {
 	case part != "":
-		return ofRelease + v1alpha1.PartLabel + "=" + part, nil
+		return ofRelease + workloadLabel(status, part) + "=" + part, nil
 	case ofCandidate && status.Candidate == nil && status.RolledBack != nil:
 		return ofRelease + v1alpha1.RevisionLabel + "=" + status.RolledBack.RevisionHash, nil
 	case ofCandidate && (status.Candidate == nil || !rel.HasColors()):
@@ -119,10 +119,24 @@ func selectorForLogs(rel *v1alpha1.Release, ofCandidate bool, part string) (stri
 	case status.Active != nil && rel.HasColors():
 		return ofRelease + v1alpha1.ColorLabel + "=" + string(status.Active.Color), nil
 	case status.Active != nil:
-		return ofRelease + v1alpha1.PartLabel, nil
+		return ofRelease + workloadLabel(status, ""), nil
 	case status.Adopted != nil && status.Adopted.PodTemplateHash != "":
 		return appsv1.DefaultDeploymentUniqueLabelKey + "=" + status.Adopted.PodTemplateHash, nil
 	}
 	return "", fmt.Errorf("no Pod of Release %s has traffic yet\nFor the logs of its candidate: %s",
 		rel.Name, wording.PluginCommand(rel, "logs", "--candidate"))
+}
+
+// workloadLabel returns the label that selects the Pods of an in-place workload, or of all of them if name is empty. Deployments have
+// priority over CronJobs.
+func workloadLabel(status *v1alpha1.ReleaseStatus, name string) string {
+	hasKind := func(kind v1alpha1.ConfigKind) bool {
+		return slices.ContainsFunc(status.Parts, func(part v1alpha1.PartStatus) bool {
+			return part.Kind == kind && (name == "" || part.Name == name)
+		})
+	}
+	if hasKind(v1alpha1.CronJobKind) && !hasKind(v1alpha1.Deployment) {
+		return v1alpha1.CronJobLabel
+	}
+	return v1alpha1.PartLabel
 }

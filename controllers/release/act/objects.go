@@ -108,7 +108,7 @@ func (a *Actor) orphanObject(ctx context.Context, rel *v1alpha1.Release, o effec
 		p = p.Set("orphaned", "metadata", "annotations", v1alpha1.EpochAnnotation)
 	}
 	if o.Kind == effect.CronJob { // only the operator may write a CronJob whose Jobs have its labels
-		for _, label := range []string{v1alpha1.ReleaseLabel, v1alpha1.PartLabel} {
+		for _, label := range []string{v1alpha1.ReleaseLabel, v1alpha1.CronJobLabel} {
 			p = p.Drop("spec", "jobTemplate", "metadata", "labels", label).
 				Drop("spec", "jobTemplate", "spec", "template", "metadata", "labels", label)
 		}

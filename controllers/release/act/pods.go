@@ -39,7 +39,7 @@ func (a *Actor) terminatePod(ctx context.Context, rel *v1alpha1.Release, t effec
 			return err
 		}
 	}
-	// A second deletion can shorten a grace period: https://kubernetes.io/docs/concepts/workloads/pods/pod-lifecycle/#pod-termination
+	// A second deletion shortens the grace period in the API, but a kubelet that is already stopping the containers keeps the first one.
 	grace := min(t.GraceSeconds, ptr.Deref(pod.Spec.TerminationGracePeriodSeconds, t.GraceSeconds))
 	ref := effect.Ref{Kind: effect.Pod, Name: t.Name}
 	err := a.Client.Delete(ctx, blankObject(rel, ref), client.Preconditions{UID: &pod.UID}, client.GracePeriodSeconds(grace))
@@ -47,7 +47,7 @@ func (a *Actor) terminatePod(ctx context.Context, rel *v1alpha1.Release, t effec
 		return fmt.Errorf("delete Pod %s: %w", key, err)
 	}
 	unroute := Patch{}.Test(t.UID, "metadata", "uid")
-	for _, label := range []string{v1alpha1.ColorLabel, v1alpha1.RoutableLabel, v1alpha1.PartLabel} {
+	for _, label := range append([]string{v1alpha1.ColorLabel, v1alpha1.RoutableLabel, v1alpha1.PartLabel}, t.SelectorLabels...) {
 		unroute = unroute.Drop("metadata", "labels", label)
 	}
 	return client.IgnoreNotFound(a.patch(ctx, blankObject(rel, ref), unroute))

@@ -141,7 +141,11 @@ func trimDeployment(d *appsv1.Deployment) {
 		v1alpha1.DigestAnnotation,
 		propagation.Annotation)
 	ownedByServices := IsOwnedByServices(d)
+	hasFinalizers := len(d.Finalizers) > 0
 	trimMetadata(d)
+	if hasFinalizers {
+		d.Finalizers = []string{""}
+	}
 	d.Annotations = annotations
 	if ownedByServices {
 		d.OwnerReferences = []metav1.OwnerReference{{Kind: "Service"}}
@@ -313,6 +317,7 @@ func trimMetadata(m metav1.Object) {
 		v1alpha1.RevisionLabel,
 		v1alpha1.RoleLabel,
 		v1alpha1.PartLabel,
+		v1alpha1.CronJobLabel,
 		v1alpha1.ContentLabel,
 		v1alpha1.DeletableLabel,
 		v1alpha1.CheckLabel,

@@ -90,7 +90,7 @@ func Crashes(p *corev1.Pod) (n int32, restarted time.Time) {
 
 // partAnnotations returns the annotations that a Pod or Job of a part has in the cache. Other objects get none.
 func partAnnotations(o metav1.Object, pod corev1.PodSpec) map[string]string {
-	if o.GetLabels()[v1alpha1.PartLabel] == "" {
+	if !v1alpha1.HasWorkloadLabel(o.GetLabels()) {
 		return nil
 	}
 	var keys []string

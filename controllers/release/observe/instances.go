@@ -160,7 +160,7 @@ func isForeign(object client.Object, release string, slot v1alpha1.Slot) bool {
 
 // addCopiesInUse adds the copies that a Pod or Job of an in-place workload uses. It can outlive the revision that has them.
 func addCopiesInUse(w *world.World, object metav1.Object, pod corev1.PodSpec) {
-	if object.GetLabels()[v1alpha1.PartLabel] == "" {
+	if !v1alpha1.HasWorkloadLabel(object.GetLabels()) {
 		return
 	}
 	for _, ref := range caches.Copies(object, pod) {

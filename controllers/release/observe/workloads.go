@@ -23,7 +23,6 @@ import (
 	"github.com/countersign/countersign/controllers/release/caches"
 	"github.com/countersign/countersign/internal/rollout/world"
 	"github.com/countersign/countersign/internal/server/paging"
-	"github.com/countersign/countersign/internal/workload/endpoints"
 	"github.com/countersign/countersign/internal/workload/restart"
 )
 
@@ -103,6 +102,7 @@ const maxTemplateBytes = 512 << 10
 // fillDeployment copies the fields that only a Deployment has.
 func fillDeployment(deployment *world.Instance, object *appsv1.Deployment) {
 	deployment.OwnedByServices = caches.IsOwnedByServices(object)
+	deployment.HasFinalizers = len(object.Finalizers) > 0
 	deployment.RestartRequest = restart.Parse(object.Annotations)
 
 	spec := &object.Spec
@@ -136,7 +136,7 @@ func fillDeployment(deployment *world.Instance, object *appsv1.Deployment) {
 type podsBySlot map[v1alpha1.Slot][]world.Pod
 
 func (all podsBySlot) add(pod *corev1.Pod) {
-	if slot := endpoints.SlotOfPod(pod); slot != (v1alpha1.Slot{}) {
+	if slot := v1alpha1.SlotOf(v1alpha1.Deployment, pod.Labels); slot != (v1alpha1.Slot{}) {
 		all[slot] = append(all[slot], podOf(pod))
 	}
 }

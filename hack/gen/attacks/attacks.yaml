@@ -843,6 +843,7 @@ rules:
     attack: keeps the Pods of a vetoed in-place workload behind its Service, with a finalizer, a second owner or a long grace period
     outcome: the operator terminates the Pods and removes their routing labels, which tenants cannot write
     defense: internal/rollout/verification; policy pods-run-as-approved
+    residual: a kubelet does not shorten a grace period that has begun, so a container can keep its open connections until then
   - id: sec/985
     attacker: author
     attack: forges an abandoned in-place Deployment or its digest, or keeps modified Pods of a real one with a finalizer

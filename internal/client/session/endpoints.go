@@ -95,7 +95,7 @@ func (s *Session) routablePods(ctx context.Context, release string) (pods []endp
 		if err != nil {
 			return nil, nil, err
 		}
-		slot := endpoints.SlotOfPod(pod)
+		slot := v1alpha1.SlotOf(v1alpha1.Deployment, pod.Labels)
 		hasEnded := pod.Status.Phase == corev1.PodSucceeded || pod.Status.Phase == corev1.PodFailed
 		if hasEnded || slot == (v1alpha1.Slot{}) {
 			continue

@@ -136,7 +136,7 @@ func (w *World) partStates() (all []PartState) {
 			PartStatus: p,
 			Object:     v1alpha1.Slot{Kind: p.Kind, Workload: p.Name}.ObjectName(w.Release.Name),
 			State:      state,
-			Pods:       w.podsWith(v1alpha1.PartLabel, p.Name),
+			Pods:       w.podsWith(v1alpha1.WorkloadLabel(p.Kind), p.Name),
 			Healthy:    p.UpToDate && p.Message == "" && p.AvailableReplicas >= p.Replicas,
 		})
 	}

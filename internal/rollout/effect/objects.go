@@ -69,7 +69,9 @@ func InstanceRef(instance *world.Instance) Ref {
 func DeleteInstance(instance *world.Instance, because string) Delete {
 	ref := InstanceRef(instance)
 	ref.ResourceVersion = instance.ResourceVersion
-	return Delete{Ref: ref, Because: because}
+	// After a background deletion, the ReplicaSets could start Pods for as long as a finalizer keeps their Deployment:
+	// https://kubernetes.io/docs/concepts/architecture/garbage-collection/#cascading-deletion
+	return Delete{Ref: ref, Because: because, Foreground: instance.HasFinalizers}
 }
 
 // TerminatePod deletes a Pod that must not run, and removes its routing labels, so that neither a finalizer nor its grace period keeps
@@ -78,6 +80,8 @@ type TerminatePod struct {
 	Name, UID, ContentHash string
 	// GraceSeconds limits the Pod's own grace period.
 	GraceSeconds int64
+	// SelectorLabels are the keys of further labels to remove, for Services that still have the team's own selector.
+	SelectorLabels []string
 	// ReplicaSet is its owner, which would replace it. It has no Name if there is none, or if it has to stay.
 	ReplicaSet Ref
 	// Services are those of the Release. None may have a larger epoch than the status.

@@ -33,6 +33,7 @@ import (
 	"github.com/countersign/countersign/internal/rollout/traffic"
 	"github.com/countersign/countersign/internal/rollout/world"
 	"github.com/countersign/countersign/internal/workload/endpoints"
+	"github.com/countersign/countersign/internal/workload/servicespec"
 )
 
 // State is the next ledger, with the writes that enforce it.
@@ -147,7 +148,7 @@ func (v *State) terminateSurvivors(instance *world.Instance) {
 		}
 		switch state := v.stateOf(instance, pod); {
 		case state == v1alpha1.ContentRevoked:
-			v.terminate(instance, pod, v.graceAfterRevocation(instance), "Pod "+pod.Name+" has lost its approval to start")
+			v.terminate(instance, pod, graceOfSurvivor, "Pod "+pod.Name+" has lost its approval to start")
 		case state == v1alpha1.ContentPromoted && !pod.Terminating && v.wasRemoved(instance):
 			v.deleteReplicaSet(pod) // It drains like the other Pods of a removed workload.
 			v.out.Delete(effect.Pod, pod.Name, pod.UID, "the active revision no longer has the workload of this Pod")
@@ -157,18 +158,18 @@ func (v *State) terminateSurvivors(instance *world.Instance) {
 	}
 }
 
-// graceAfterRevocation is short if the workload has started behind a new Service. Until its promotion, that Service has the team's own
-// selector, so a Pod remains an endpoint without its routing labels.
+// selectorLabels returns the keys by which new Services select a workload that has started early. Until its promotion, such a Service has
+// the team's own selector, so a Pod would remain an endpoint without its routing labels.
 //
 //guard:i25
-func (v *State) graceAfterRevocation(instance *world.Instance) (seconds int64) {
+func (v *State) selectorLabels(instance *world.Instance) (keys []string) {
 	for _, svc := range v.ownServices() {
-		hasOwnSelector := len(svc.Selector) > 0 && maps.Equal(svc.Selector, svc.Manifest.Selector)
-		if hasOwnSelector && v.in.NewestBackendOf(svc) == instance.Slot.Backend() {
-			return graceOfEndpoint
+		own, ofOperator := servicespec.Split(svc.Selector)
+		if len(ofOperator) == 0 && v.in.NewestBackendOf(svc) == instance.Slot.Backend() {
+			keys = append(keys, slices.Sorted(maps.Keys(own))...)
 		}
 	}
-	return graceOfSurvivor
+	return keys
 }
 
 //guard:i25
@@ -211,6 +212,10 @@ func (v *State) terminate(instance *world.Instance, pod *world.Pod, graceSeconds
 	}
 	v.terminated.Insert(pod.Name)
 	write := effect.TerminatePod{Name: pod.Name, UID: pod.UID, ContentHash: pod.ContentHash, GraceSeconds: graceSeconds}
+	write.SelectorLabels = v.selectorLabels(instance)
+	if len(write.SelectorLabels) > 0 {
+		write.GraceSeconds = graceOfEndpoint
+	}
 	for _, svc := range v.ownServices() {
 		write.Services = append(write.Services, svc.Name)
 	}

@@ -97,6 +97,7 @@ func TestAnUnapprovedEndpointIsTerminated(t *testing.T) {
 		{"in an in-place workload", AsIs, removed},
 		{"in a color", All(inBlue, xHasEnded), removed},
 		{"a finalizer or a grace period keeps it", xTerminates, removed},
+		{"it has no content label", func(p *Case) { p.Instance(mail).Pods[0].ContentHash = "" }, removed},
 		{"it has outlived its Deployment", onlyXOutlivesItsDeployment, removed},
 		{"it was vetoed", ledgerHas("x", v1alpha1.ContentRevoked), removed + " Revoked"},
 		{"its ReplicaSet has promoted Pods", func(p *Case) { p.Instance(mail).Pods[1].ReplicaSetUID = "uid-x" }, "terminate x 1s alarm"},

@@ -32,6 +32,8 @@ type Instance struct {
 	ResourceVersion string
 	// OwnedByServices is true while Services own the Deployment, because a deleted Release has left it to them.
 	OwnedByServices bool
+	// HasFinalizers is true if the deletion of the Deployment would wait for another controller.
+	HasFinalizers bool
 	// Inherited is the value of propagation.Annotation.
 	Inherited string
 	// Generation grows with each change of its spec.

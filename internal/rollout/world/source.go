@@ -236,6 +236,12 @@ func (w *World) IsUninstalled() bool {
 	if len(w.Spec.Written.Services) == 0 || len(w.Spec.Workloads) == 0 || len(w.OrphanedServices) > 0 {
 		return false
 	}
+	// An unapproved spec can name any first workload, so the proof is the loss of a Service that only an owner can delete.
+	active := w.Release.Status.Active
+	wasDeleted := func(svc Service) bool { return !svc.Exists && active.Routes(svc.Name) && w.WasPromoted(active, &svc) }
+	if active != nil && !slices.ContainsFunc(w.Services, wasDeleted) {
+		return false
+	}
 	first := w.Spec.Workloads[0].Name
 	mayHaveUsers := func(svc Service) bool {
 		return svc.Exists && (svc.Workload == "" || svc.Workload == first || w.SourceOf(svc.Workload).Name != "")

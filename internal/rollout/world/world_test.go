@@ -149,6 +149,7 @@ func TestUninstalledApplication(t *testing.T) {
 	tables.Answer(t, All(Referencing, func(p *Case) { p.Source = world.Source{Gone: true} }), ask, []Row{
 		{"the Deployment and the Service are gone", ServiceGone, "true"},
 		{"the Service remains", AsIs, "false"},
+		{"it selects a workload that an unapproved spec lacks", func(p *Case) { p.Services[0].Workload = "api" }, "false"},
 		{"another Service still selects a color", func(p *Case) { p.OrphanedServices, p.Services = p.Services, nil }, "false"},
 	})
 }

@@ -14,8 +14,6 @@ import (
 	"slices"
 	"strings"
 
-	corev1 "k8s.io/api/core/v1"
-
 	"github.com/countersign/countersign/api/v1alpha1"
 )
 
@@ -30,18 +28,9 @@ type Service struct {
 // Pod is a Pod of the Release that has neither succeeded nor failed.
 type Pod struct {
 	Name string
-	// Slot is from SlotOfPod, and ContentHash from v1alpha1.ContentHashOf.
+	// Slot is from v1alpha1.SlotOf, and ContentHash from v1alpha1.ContentHashOf.
 	Slot        v1alpha1.Slot
 	ContentHash string
-}
-
-// SlotOfPod returns the slot of the Deployment whose routing labels a Pod has, or the zero value. The Pods of a CronJob have none.
-func SlotOfPod(pod *corev1.Pod) v1alpha1.Slot {
-	slot := v1alpha1.SlotOf(v1alpha1.Deployment, pod.Labels)
-	if slot.IsInPlace() && pod.Labels[v1alpha1.ContentLabel] == "" {
-		return v1alpha1.Slot{}
-	}
-	return slot
 }
 
 // Finding is a Pod behind a Service whose content is neither promoted nor approved to start.

@@ -6,7 +6,6 @@ package endpoints
 import (
 	"testing"
 
-	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
 
@@ -118,18 +117,16 @@ func TestWhichUnapprovedPodsAreFindings(t *testing.T) {
 	}
 }
 
-func TestSlotOfPod(t *testing.T) {
-	for name, row := range map[string]struct {
-		labels map[string]string
-		want   v1alpha1.Slot
-	}{
-		"blue/green":   {blue.Labels("shop"), blue},
-		"in-place":     {labels.Merge(mail.Labels("shop"), labels.Set{v1alpha1.ContentLabel: "a"}), mail},
-		"of a CronJob": {mail.Labels("shop"), v1alpha1.Slot{}},
-		"adopted":      {map[string]string{"app": "shop"}, v1alpha1.Slot{}},
-	} {
-		if got := SlotOfPod(&corev1.Pod{ObjectMeta: metav1.ObjectMeta{Labels: row.labels}}); got != row.want {
-			t.Errorf("%s: got %#v, want %#v", name, got, row.want)
-		}
+func TestOnlyRoutingLabelsPutAPodBehindAService(t *testing.T) {
+	deployment := v1alpha1.Slot{Kind: v1alpha1.Deployment, Workload: "api"}
+	ofCronJob := v1alpha1.Slot{Kind: v1alpha1.CronJobKind, Workload: "api"}.Labels("shop")
+	if labels.SelectorFromSet(deployment.Labels("shop")).Matches(labels.Set(ofCronJob)) {
+		t.Errorf("the Service of Deployment api selects the Pods of CronJob api: %v", ofCronJob)
+	}
+	if got := v1alpha1.SlotOf(v1alpha1.Deployment, ofCronJob); got != (v1alpha1.Slot{}) {
+		t.Errorf("the Pod of a CronJob is in slot %v", got)
+	}
+	if got := v1alpha1.SlotOf(v1alpha1.Deployment, deployment.Labels("shop")); got != deployment {
+		t.Errorf("a Pod without a content label is in slot %v, want %v", got, deployment)
 	}
 }

@@ -252,7 +252,7 @@ const backgroundWork = `
   status: {phase: Running}
 - apiVersion: batch/v1
   kind: CronJob
-  metadata: {name: report, labels: {countersign.dev/release: app, countersign.dev/part: report}}
+  metadata: {name: report, labels: {countersign.dev/release: app, countersign.dev/cronjob: report}}
   spec: {schedule: "@daily"}
 `
 
