@@ -224,6 +224,24 @@ func TestAVetoDeletesADormantReplicaSet(t *testing.T) {
 	framework.ExpectDenied(t, "the removal of the finalizer foregroundDeletion", err, "belongs to Release shop")
 }
 
+// Only the Service of the in-place workload still shows the deleted Release's revision.
+func TestAListedPreviewDoesNotPreventAReturn(t *testing.T) {
+	sharedPool.join(t)
+	s := openAPIShop(t)
+	s.applyAPI(t, "dev", "v1")
+	s.ship(t, "v1", servesAPI)
+	framework.Must(t, s.patch("mallory", "services/shop-preview", addFinalizer))
+	framework.Must(t, s.admin.resource("releases", s.Namespace).Delete(framework.Context(), shopName, metav1.DeleteOptions{}))
+	s.awaitGone(t, "releases", shopName)
+	framework.Must(t, s.admin.resource("services", s.Namespace).Delete(framework.Context(), shopName, metav1.DeleteOptions{}))
+
+	s.Apply(t, "mallory", s.manifest(t, "v1", listsServices("shop-preview")))
+	s.Await(t, "the Release knows its revision", func(r *v1alpha1.Release) bool {
+		return r.Status.Active != nil || r.Status.Switch != nil || r.Status.Restore != nil
+	})
+	s.awaitEndpoints(t, "api", "api:v1")
+}
+
 // After a Release has left, its team can change the image of its Deployment. The template keeps the label of the approved content.
 func TestPodsThatOutliveAnAbandonedDeploymentGetNoTraffic(t *testing.T) {
 	sharedPool.join(t)

@@ -111,14 +111,14 @@ spec:
       (request.operation != 'CREATE' && variables.controllers.exists(c, c == request.userInfo.username)) ||
       variables.harmless
   - name: ofCronJob
-    expression: "'countersign.dev/part' in (oldObject != null ? variables.oldLabels : variables.newLabels)"
+    expression: "'countersign.dev/cronjob' in (oldObject != null ? variables.oldLabels : variables.newLabels)"
   # A scheduled run. Its Pods cannot pass for those of a color, check or step.
   - name: scheduled
     expression: >-
       request.operation == 'CREATE' &&
       request.userInfo.username in variables.schedulers &&
       [variables.newLabels, object.spec.template.?metadata.?labels.orValue({})].all(l, l.all(k,
-      !k.startsWith('countersign.dev/') || k in ['countersign.dev/release', 'countersign.dev/part', 'countersign.dev/content']))
+      !k.startsWith('countersign.dev/') || k in ['countersign.dev/release', 'countersign.dev/cronjob']))
   validations:
   # People can stop a run, because no decision depends on its result.
   - expression: "!variables.isJob || !variables.ofCronJob || variables.allowed || variables.scheduled || request.operation == 'DELETE'"

@@ -6,11 +6,11 @@
 # Rule: the Pods of a Release stay as people approved them, and no other Pod can pass for one of them.
 #
 # Services select the Pods of a Release by the labels countersign.dev/*. Only ReplicaSets can create
-# Pods with these labels, and nobody can change the approved containers. Pods of a check's Job have
+# Pods with these labels, and nobody can change the approved containers. The Pods of Jobs have
 # no routing labels, so no Service selects them.
 #
 # Only the operator can remove the routing labels, and only from a terminating Pod. That takes the Pod out of its
-# Services, whatever its finalizers and grace period. It keeps the other labels, so this policy still protects it.
+# Services, whatever its finalizers and grace period. It keeps the Release's label, so this policy still protects it.
 #
 # A Pod without its ReplicaSet would keep running after its revision, and get traffic of the next
 # one. The owners of a Pod, and the label by which its ReplicaSet selects it, therefore cannot
@@ -94,7 +94,7 @@ spec:
       request.userInfo.username == variables.operator && request.operation == 'UPDATE' && has(oldObject.metadata.deletionTimestamp) &&
       variables.newAnnotations == variables.oldAnnotations &&
       variables.newLabels.all(k, variables.newLabels[?k] == variables.oldLabels[?k]) &&
-      variables.oldLabels.all(k, k in variables.newLabels ||
+      variables.oldLabels.all(k, k in variables.newLabels || !k.startsWith('countersign.dev/') && k != 'pod-template-hash' ||
       k in ['countersign.dev/color', 'countersign.dev/routable', 'countersign.dev/part'])
   # The Pod's spec as text, if somebody changes labels or annotations. The Pod may read them.
   - name: specText
@@ -115,7 +115,7 @@ spec:
       request.operation != 'CREATE' || variables.binds || (variables.replicaSetControllers.exists(m, m == request.userInfo.username) &&
       object.metadata.?ownerReferences.orValue([]).exists(r, r.kind == 'ReplicaSet' && r.?controller.orValue(false))) ||
       (variables.jobControllers.exists(m, m == request.userInfo.username) && !('countersign.dev/color' in variables.newLabels) &&
-      !('countersign.dev/routable' in variables.newLabels) &&
+      !('countersign.dev/routable' in variables.newLabels) && !('countersign.dev/part' in variables.newLabels) &&
       object.metadata.?ownerReferences.orValue([]).exists(r, r.kind == 'Job' && r.?controller.orValue(false)))
     messageExpression: >-
       'You cannot create a Pod with the labels countersign.dev/*, because they select the Pods of a Release: remove ' +
@@ -156,10 +156,11 @@ spec:
       'You cannot change the labels and annotations that Pod ' + variables.name + ' reads through the downward API, ' +
       'because people approved them: change the Release instead, with kubectl edit release ' + variables.release
   # Services select a Pod by the labels of its template too, but its ReplicaSet does not. A Pod without such a label would
-  # get no traffic and no successor.
+  # get no traffic and no successor. Nobody can restore a label that the operator has removed from a terminating Pod.
   - expression: >-
       !variables.withinLimits || variables.specText == '' || !('pod-template-hash' in variables.oldLabels) ||
-      variables.approvedKeys.all(k, !(k in variables.oldLabels) || variables.newLabels[?k] == variables.oldLabels[?k])
+      variables.approvedKeys.all(k, !(k in variables.oldLabels) && !has(oldObject.metadata.deletionTimestamp) ||
+      variables.newLabels[?k] == variables.oldLabels[?k])
     messageExpression: >-
       'You cannot change a label that Pod ' + variables.name + ' has from its template, because it could lose its traffic, and ' +
       'Kubernetes would not replace it: delete the Pod, or debug a copy with kubectl debug ' + variables.name + ' --copy-to=' +

@@ -97,9 +97,12 @@ spec:
   - name: oldAnnotations
     expression: "oldObject != null && has(oldObject.metadata.annotations) ? oldObject.metadata.annotations : {}"
   # An update that changes neither the owners, nor the labels and annotations on which Countersign and Kubernetes rely.
+  # It does not cancel the deletion of dependents either.
   - name: keepsMetadata
     expression: >-
       request.operation == 'UPDATE' && object.metadata.?ownerReferences == oldObject.metadata.?ownerReferences &&
+      (request.kind.kind != 'Deployment' || !('foregroundDeletion' in oldObject.metadata.?finalizers.orValue([])) ||
+      'foregroundDeletion' in object.metadata.?finalizers.orValue([])) &&
       !(variables.newLabels != variables.oldLabels && [variables.newLabels, variables.oldLabels].exists(m, m.exists(k,
       (k.startsWith('countersign.dev/') || k == 'pod-template-hash') && variables.newLabels[?k] != variables.oldLabels[?k]))) &&
       !(variables.newAnnotations != variables.oldAnnotations && [variables.newAnnotations, variables.oldAnnotations].exists(m, m.exists(k,

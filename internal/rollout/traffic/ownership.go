@@ -207,6 +207,9 @@ func (t *State) orphanServices() {
 		if svc.Owner != t.in.Release.Name || t.in.NamesService(t.active, svc.Name) || t.active.PromotedPorts()[svc.Name] != "" {
 			continue
 		}
+		if t.active == nil && t.in.WasPromoted(nil, svc) {
+			continue // It belongs to the revision of a deleted Release, which only a promotion can change.
+		}
 		selectsUnapprovedColor := selectsBlueOrGreen(svc) && !t.in.MayServe(t.active, svc.Color)
 		if svc.SelectsBothColors || selectsUnapprovedColor {
 			t.unrouteService(svc)

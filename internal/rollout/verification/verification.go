@@ -193,7 +193,8 @@ func (v *State) wasRemoved(instance *world.Instance) bool {
 //
 //guard:i25
 func (v *State) awaitsFirstDeployment(instance *world.Instance) bool {
-	if instance.Exists || !instance.Slot.IsInPlace() {
+	isOwnAndTerminating := instance.IsTerminating() && !instance.Abandoned && !instance.Foreign
+	if instance.Exists || isOwnAndTerminating || !instance.Slot.IsInPlace() {
 		return false
 	}
 	isThisWorkload := func(part v1alpha1.PartStatus) bool { return part.Name == instance.Slot.Workload }

@@ -101,7 +101,9 @@ func (w *World) restoredColorOf(svc *Service) v1alpha1.Color {
 		}
 		return last
 	}
-	hasColorService := slices.ContainsFunc(w.Services, func(other Service) bool { return other.Slot().Color != "" })
+	hasColorService := slices.ContainsFunc(w.Services, func(other Service) bool {
+		return other.Slot().Color != "" && other.Epoch > 0 // The spec can also list a preview Service, which no switch has written.
+	})
 	switch {
 	case svc.SelectsBothColors && written(v1alpha1.Green) < written(v1alpha1.Blue):
 		return v1alpha1.Green

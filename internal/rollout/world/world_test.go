@@ -146,7 +146,11 @@ func TestCompleteDeployment(t *testing.T) {
 
 func TestUninstalledApplication(t *testing.T) {
 	ask := func(p *Case, _ *none) any { return p.IsUninstalled() }
-	tables.Answer(t, All(Referencing, func(p *Case) { p.Source = world.Source{Gone: true} }), ask, []Row{
+	sourceIsGone := func(p *Case) {
+		p.Source = world.Source{Gone: true}
+		p.Status.Active.PortHashes = map[string]string{"shop": "p"}
+	}
+	tables.Answer(t, All(Referencing, sourceIsGone), ask, []Row{
 		{"the Deployment and the Service are gone", ServiceGone, "true"},
 		{"the Service remains", AsIs, "false"},
 		{"it selects a workload that an unapproved spec lacks", func(p *Case) { p.Services[0].Workload = "api" }, "false"},

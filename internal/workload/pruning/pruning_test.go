@@ -15,12 +15,11 @@ import (
 func TestMarks(t *testing.T) {
 	const flux = "metadata: {labels: {kustomize.toolkit.fluxcd.io/name: shop}}"
 	for name, c := range map[string]struct{ service, want string }{
-		"no tool":            {"", ""},
-		"Helm":               {"metadata: {annotations: {meta.helm.sh/release-name: shop}}", "helm.sh/resource-policy"},
-		"the team's mark":    {"metadata: {annotations: {meta.helm.sh/release-name: shop, helm.sh/resource-policy: keep}}", ""},
-		"Flux with a color":  {flux, ""},
-		"Flux with a worker": {flux + ", spec: {selector: {countersign.dev/part: api}}", "kustomize.toolkit.fluxcd.io/prune"},
-		"a forged list":      {"metadata: {annotations: {countersign.dev/added-annotations: countersign.dev/epoch, countersign.dev/epoch: '1'}}", ""},
+		"no tool":         {"", ""},
+		"Helm":            {"metadata: {annotations: {meta.helm.sh/release-name: shop}}", "helm.sh/resource-policy"},
+		"the team's mark": {"metadata: {annotations: {meta.helm.sh/release-name: shop, helm.sh/resource-policy: keep}}", ""},
+		"Flux":            {flux, "kustomize.toolkit.fluxcd.io/prune"},
+		"a forged list":   {"metadata: {annotations: {countersign.dev/added-annotations: countersign.dev/epoch, countersign.dev/epoch: '1'}}", ""},
 		"Argo CD after Helm": {
 			"metadata: {annotations: {meta.helm.sh/release-name: shop, argocd.argoproj.io/tracking-id: 'shop:/Service:a/b'}}",
 			"argocd.argoproj.io/compare-options,argocd.argoproj.io/sync-options",
