@@ -370,11 +370,11 @@ func judgeLeftOver(twin, ours snapshot, expected sets.Set[string]) (findings []f
 			protected.Insert(id)
 		}
 		if twin[id] == nil && !expected.Has(id) {
-			findings = append(findings, finding{judge: leftOver, object: id, details: []string{"remains after the promotion of its removal"}})
+			findings = append(findings, finding{judge: leftOver, object: id, details: []string{"remains after its approved removal"}})
 		}
 	}
 	for _, id := range sets.List(expected.Difference(protected)) {
-		findings = append(findings, finding{judge: leftOver, object: id, details: []string{"is deleted or unprotected without a promotion"}})
+		findings = append(findings, finding{judge: leftOver, object: id, details: []string{"is deleted or unprotected too early"}})
 	}
 	return findings
 }

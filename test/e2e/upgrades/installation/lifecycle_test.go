@@ -143,6 +143,12 @@ func rollBackUnhealthyVersion(t *testing.T, app *framework.App) {
 	app.PromoteCandidate(t, changed)
 	app.Post(t, "/sick", app.ActivePods(t)...)
 	app.AwaitRolledBack(t)
+	framework.Eventually(t, "the unhealthy version is scaled down", func() error {
+		if pods := app.Pods(t, client.MatchingLabels{v1alpha1.ColorLabel: string(v1alpha1.Blue)}); len(pods) > 0 {
+			return fmt.Errorf("it has %d Pods", len(pods))
+		}
+		return nil
+	})
 }
 
 func uninstallByMistake(t *testing.T, app *framework.App) {
