@@ -207,7 +207,7 @@ type ReleaseStatus struct {
 	// +optional
 	Parts []PartStatus `json:"parts,omitempty"`
 	// podContent lists the content that Pods may still run, and whether they may. The operator compares the Pods behind each
-	// Service with it.
+	// Service with this list.
 	// Internal: a later version can change this field.
 	// +optional
 	// +kubebuilder:validation:Schemaless

@@ -241,7 +241,7 @@ func TestRulesOfAReferencedDeployment(t *testing.T) {
 	sharedPool.join(t)
 	s := openShop(t)
 	s.allow(t, s.Namespace, "edit", email("dev"))
-	s.add(t, "v1", "Service", shopName, "spec: {selector: {app: shop}, ports: [{name: http, port: 80, targetPort: 8080}]}")
+	s.Apply(t, "dev", s.serviceWith(t, "shop"))
 	s.add(t, "autoscaling/v2", "HorizontalPodAutoscaler", "chart", "spec: {maxReplicas: 2, scaleTargetRef: {apiVersion: apps/v1, kind: Deployment, name: shop}}")
 	rel := s.manifest(t, "v1", onePerNode)
 	d := object(t, "apiVersion: apps/v1\nkind: Deployment\nmetadata: {name: shop, namespace: "+s.Namespace+", labels: {team: shop}}\n"+

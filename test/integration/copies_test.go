@@ -94,18 +94,21 @@ func TestDryRunReceiptsAreMarked(t *testing.T) {
 	s.Apply(t, "dev", s.manifest(t, "v1"))
 	digest := s.AwaitTested(t)
 	s.allow(t, s.Namespace, "release-author", email("alice")) // an approver may only use patch
-	have := s.asStage().get(t, "releases/"+shopName)
-	want := have.DeepCopy()
-	vote("alice", digest)(want)
+	voteBy := func(verb string) change {                      // The operator can still write the status, and an update needs the newest version.
+		have := s.asStage().get(t, "releases/"+shopName)
+		want := have.DeepCopy()
+		vote("alice", digest)(want)
+		return change{verb: verb, have: have, want: want}
+	}
 	for _, verb := range changeVerbs {
 		t.Run("sec/26 by "+verb, func(t *testing.T) {
-			_, ok, err := change{verb: verb, have: have, want: want}.send(framework.Context(), s.people["dev"].resource("releases", s.Namespace))
+			_, ok, err := voteBy(verb).send(framework.Context(), s.people["dev"].resource("releases", s.Namespace))
 			if !ok {
 				return // Releases do not support this verb
 			}
 			framework.ExpectDenied(t, "a vote by the author", err, "")
 			framework.Eventually(t, "alice can write it by "+verb, func() error {
-				got, _, err := change{verb: verb, have: have, want: want}.send(framework.Context(), s.people["alice"].resource("releases", s.Namespace))
+				got, _, err := voteBy(verb).send(framework.Context(), s.people["alice"].resource("releases", s.Namespace))
 				if err == nil {
 					ofDryRun(t, got)
 				}

@@ -66,7 +66,7 @@ func (s apiShop) ship(t *testing.T, version string, changes ...func(*unstructure
 }
 
 // patch sends a merge patch to an object such as pods/api.
-func (s apiShop) patch(user, object, patch string) error {
+func (s *shop) patch(user, object, patch string) error {
 	resource, name, _ := strings.Cut(object, "/")
 	objects := s.people[user].resource(resource, s.Namespace)
 	_, err := objects.Patch(framework.Context(), name, types.MergePatchType, []byte(patch), metav1.PatchOptions{})
@@ -193,8 +193,9 @@ func TestAVetoDeletesADormantReplicaSet(t *testing.T) {
 	sharedPool.join(t)
 	s := openAPIShop(t)
 	s.regulate(t, "")
-	s.applyAPI(t, "mallory", "vetoed", set("spec.template.spec.serviceAccountName", "later"))
-	s.Apply(t, "mallory", s.manifest(t, "v1", servesAPI, startsNever))
+	pinned := "v1@sha256:" + builtDigest(1)
+	s.applyAPI(t, "mallory", pinned, set("spec.template.spec.serviceAccountName", "later"))
+	s.Apply(t, "mallory", s.manifest(t, pinned, servesAPI, startsNever))
 	digest := s.AwaitCandidate(t)
 	s.Approve(t, "alice", digest)
 	s.Approve(t, "bob", digest)

@@ -192,14 +192,14 @@ func (s *shop) endRelease(t *testing.T) {
 func TestReleaseInPlaceOfADeployment(t *testing.T) {
 	sharedPool.join(t)
 	s := openShop(t)
+	s.allow(t, s.Namespace, "edit", email("dev"))
+	s.Apply(t, "dev", s.serviceWith(t, "shop")) // The administrator's certificate would be an unknown author of the selector.
 	s.runOldPods(t)
 	labels := set("spec.template.metadata.labels", fieldsOf{"app": "shop"})
 	framework.ExpectDenied(t, "a Release with a template", s.TryApply(t, "dev", s.manifest(t, "v1", labels)), "would replace Deployment shop",
 		"workloadRef: {name: shop}")
 
-	if _, err := s.admin.resource("services", s.Namespace).Patch(framework.Context(), shopName, types.MergePatchType, []byte(`{"spec":{"selector":null}}`), metav1.PatchOptions{}); err != nil {
-		t.Fatal(err)
-	}
+	framework.Must(t, s.patch("dev", "services/"+shopName, `{"spec":{"selector":null}}`))
 	framework.Eventually(t, "Kubernetes copies the Endpoints that it left behind", func() error {
 		for _, slice := range s.list(t, "endpointslices") {
 			if strings.Contains(slice.GetLabels()["endpointslice.kubernetes.io/managed-by"], "mirroring") {

@@ -30,7 +30,7 @@ type instanceWrite struct {
 	// wanted is the object with the spec that the write sends. If patch is nil, the write creates it.
 	wanted client.Object
 	patch  Patch
-	// metadata is what the object should inherit. With nil, it keeps what it has inherited.
+	// metadata is what the object should inherit. With nil, it keeps its inherited metadata.
 	metadata *propagation.Metadata
 	// isCandidate is true if no digest covers the result yet.
 	isCandidate bool
@@ -41,7 +41,7 @@ type instanceWrite struct {
 }
 
 // writeInstance makes a write, and returns what admission has made of it. Other admission controllers may change a Pod template, with
-// two exceptions that dry runs reveal: they must not remove an image digest from approved content, and they must not act on inherited
+// two exceptions that dry runs reveal. They must not remove an image digest from approved content. Nor may they act on inherited
 // labels or annotations, which any tenant can set without an approval.
 //
 //guard:i1

@@ -24,8 +24,8 @@ func inheritedLabels(rel *v1alpha1.Release, original, ours map[string]string) ma
 	return labels.Merge(labels.Merge(propagation.Filter(rel.Labels), propagation.Filter(original)), ours)
 }
 
-// selectorsOf returns the selectors that can take a Pod with the labels of a template for one of the application: those of Services, of
-// PodDisruptionBudgets, and of the anti-affinity by which the running Pods would keep it off their nodes.
+// selectorsOf returns the selectors that could mistake an auxiliary Pod for an application Pod. They come from Services,
+// PodDisruptionBudgets and the template's anti-affinity.
 func (a *Actor) selectorsOf(ctx context.Context, namespace string, template *corev1.PodTemplateSpec) ([]*metav1.LabelSelector, error) {
 	var services corev1.ServiceList
 	var budgets policyv1.PodDisruptionBudgetList

@@ -147,6 +147,10 @@ func fillService(svc *world.Service, object *corev1.Service, rel *v1alpha1.Relea
 	svc.Epoch = epochOf(object, rel.Status.Epoch)
 	svc.HasOwnerAndEpoch = svc.Owner != "" && object.Annotations[v1alpha1.EpochAnnotation] == strconv.FormatInt(svc.Epoch, 10)
 	svc.Unsupported = whyUnsupported(object)
+	if svc.Owner == rel.Name && object.Labels[v1alpha1.RoleLabel] == v1alpha1.RolePreview {
+		svc.Owner = "" // Admission lets nobody change the role, so the operator cannot route it.
+		svc.Unsupported = cmp.Or(svc.Unsupported, "is a preview Service. List a Service from your own manifests")
+	}
 	svc.HasDirectLoadBalancer = caches.HasDirectLoadBalancer(object)
 	svc.Headless = object.Spec.ClusterIP == corev1.ClusterIPNone
 	svc.Ports = object.Spec.Ports

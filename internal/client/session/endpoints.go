@@ -47,7 +47,7 @@ func (s *Session) Endpoints(ctx context.Context, releases []v1alpha1.Release) (a
 	return all, nil
 }
 
-// compareEndpoints also returns what it has found before an error.
+// compareEndpoints returns its partial result together with an error.
 func (s *Session) compareEndpoints(ctx context.Context, rel *v1alpha1.Release) (view.Endpoints, error) {
 	result := view.Endpoints{Release: rel.Name}
 	services, err := s.ownServices(ctx, rel.Name)

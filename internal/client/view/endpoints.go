@@ -8,7 +8,7 @@ import (
 	"github.com/countersign/countersign/internal/workload/endpoints"
 )
 
-// GuardEndpoints is what runs behind the Services of a Release.
+// GuardEndpoints covers the Pods behind the Services of a Release.
 const GuardEndpoints = "endpoints"
 
 // Endpoints is the result of comparing the endpoints of a Release's Services with its status.

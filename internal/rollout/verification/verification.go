@@ -61,7 +61,7 @@ func (v *State) Output() effect.Output { return v.out }
 // FillStatus sets the fields of the status that this stage owns.
 func (v *State) FillStatus(status *v1alpha1.ReleaseStatus) { status.PodContent = v.status.PodContent }
 
-// Verify updates the ledger, and compares the Pods with it. gateIsClosed is true if the candidate must not run approved code.
+// Verify updates the ledger, and checks each Pod against it. gateIsClosed is true if the candidate must not run approved code.
 //
 //guard:i25
 func Verify(in *world.World, services traffic.State, active serving.State, cand candidate.State, gateIsClosed bool) State {
