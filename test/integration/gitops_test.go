@@ -200,7 +200,8 @@ func TestSelectorInGit(t *testing.T) {
 func TestServiceThatHadSelector(t *testing.T) {
 	sharedPool.join(t)
 	s := openShop(t)
-	services := s.people["bot"].resource("services", s.Namespace)
+	s.allow(t, s.Namespace, "edit", email("dev"))
+	services := s.people["dev"].resource("services", s.Namespace)
 	applied := `{"metadata":{"annotations":{"kubectl.kubernetes.io/last-applied-configuration":"{\"spec\":{\"selector\":{\"app\":\"old\"}}}"}},"spec":{"selector":{"app":"old"}}}`
 	if _, err := services.Patch(framework.Context(), shopName, types.MergePatchType, []byte(applied), metav1.PatchOptions{FieldManager: "kubectl-client-side-apply"}); err != nil {
 		t.Fatal(err)

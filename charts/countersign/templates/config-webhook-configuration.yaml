@@ -244,7 +244,7 @@ webhooks:
   - name: may-belong-to-a-release
     expression: >-
       oldObject == null || !has(oldObject.spec.selector) || [object, oldObject].exists(o, o.metadata.?labels[?'countersign.dev/release'].hasValue()) ||
-      object.spec.?ports != oldObject.spec.?ports ||
+      object.spec.?ports != oldObject.spec.?ports || object.spec.?selector != oldObject.spec.?selector ||
       object.metadata.?annotations[?'receipts.countersign.dev/config-authors'] != oldObject.metadata.?annotations[?'receipts.countersign.dev/config-authors']
   # The operator asks for strict validation in each write that may wait for the webhook. An automatic rollback must
   # not wait. Tenants can give an account the name of the operator, but not its right.

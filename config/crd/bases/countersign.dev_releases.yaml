@@ -2846,7 +2846,7 @@ spec:
               podContent:
                 description: |-
                   podContent lists the content that Pods may still run, and whether they may. The operator compares the Pods behind each
-                  Service with it.
+                  Service with this list.
                   Internal: a later version can change this field.
                 x-kubernetes-preserve-unknown-fields: true
               preconditions:
