@@ -144,7 +144,7 @@ func TestAServiceStaysProtectedUntilAPersonLeaves(t *testing.T) {
 		t.Run("a person leaves", func(t *testing.T) {
 			s.allow(t, s.Namespace, "release-owner", email("dev"))
 			newPlugin(t, s.shop).says(t, "dev", true, words("leave shop"), "runs without Countersign")
-			chartParts{s.shop}.awaitPods(t, v1alpha1.ReleaseLabel, 0)
+			chartParts(s).awaitPods(t, v1alpha1.ReleaseLabel, 0)
 			s.awaitEndpoints(t, "api", "api:v1")
 			framework.Eventually(t, "the Service is unprotected", func() error {
 				return s.TryApply(t, "bot", s.service(t, "api", "other"))
