@@ -142,7 +142,7 @@ func (w *Webhook) checkRename(ctx context.Context, r *request) error {
 	if !r.isCreate() || application.Of(r.new) == "" || w.Live == nil {
 		return nil
 	}
-	ctx, cancel := forOptionalReads(ctx, apiServerTimeout)
+	ctx, cancel := forOptionalReads(ctx, 2*apiServerTimeout) // It reads a list, and then two Deployments.
 	defer cancel()
 	for old, err := range firstReleasesIn(ctx, w.Live, r.new.Namespace) {
 		if err != nil {

@@ -483,7 +483,7 @@ func TestAnUninstallSaysWhatKeepsRunning(t *testing.T) {
 
 // A Deployment with the strategy Recreate gets no colors, but its Service waits like any other.
 func TestTheServiceOfAReleaseWithoutColorsWaitsForThePromotion(t *testing.T) {
-	sharedPool.join(t)
+	exclusivePool.join(t)
 	const release = `noColors: true, release: {workers: [{name: main, workloadRef: {name: shop}}]`
 	const withService = release + `, services: [{name: shop}]}`
 	s := openWholeChart(t)

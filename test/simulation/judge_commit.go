@@ -107,7 +107,8 @@ func (o *oracle) joins(actor string, rel *v1alpha1.Release, c *commitment) {
 // wasRestoredWith reports whether the last rollback has restored a revision that people approved with a Service.
 func (o *oracle) wasRestoredWith(digest, service string) bool {
 	spec := o.offered[digest].spec
-	return o.undone.of != nil && spec != nil && names(&v1alpha1.Release{Spec: spec.ReleaseSpec}, service)
+	wasRestored := o.undone.of != nil && digest != o.undone.of.to.Digest && digest == activeIn(o.sim.release())
+	return wasRestored && spec != nil && names(&v1alpha1.Release{Spec: spec.ReleaseSpec}, service)
 }
 
 // continuedPromotion returns the earlier commitment if a switch only continues an unfinished promotion under

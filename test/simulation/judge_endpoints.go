@@ -31,7 +31,8 @@ type podLog struct {
 	neededApproval map[string]bool
 	// planted has the names of the Pods from plantPod.
 	planted map[string]bool
-	// unprotected has those of them that ran beside a worker whose protection people had ended. The next Release may adopt them.
+	// unprotected has those of them that ran beside a worker whose protection people had ended. The next Release adopts them,
+	// until its first update is over.
 	unprotected map[string]bool
 	// forged has the podLine of each template that the intruder changed in place. Its Pods have the labels of promoted content,
 	// so only the repair of the Deployment replaces them (I12).
@@ -110,7 +111,7 @@ func (o *oracle) promotedPodsStay(r record) {
 	if !isConfirmed {
 		o.sim.violate("I25", "the operator terminates Pod %s without a live read of the Release", now.Name)
 	}
-	if at := o.promotedAt[now.Name]; at > 0 && at <= confirmedAt {
+	if at := o.promotedAt[now.Name]; at > 0 && at <= confirmedAt && !o.wasReplaced(was) {
 		o.sim.violate("I25", "the operator terminates Pod %s, which runs the promoted %s", now.Name, imageOf(now))
 	}
 	switch {
@@ -192,15 +193,37 @@ func (o *oracle) startedByApproval(p *corev1.Pod) bool {
 // mayRun reports whether the content of a Pod has been promoted or adopted, or has a current approval.
 func (o *oracle) mayRun(p *corev1.Pod) bool {
 	wasActive := slices.ContainsFunc(o.activations, func(r v1alpha1.RevisionStatus) bool { return o.runsContentOf(p, r.Digest) })
-	if wasActive || o.unprotected[p.Name] || o.forged[lineOfPod(p)] {
+	if wasActive || o.forged[lineOfPod(p)] {
 		return true
 	}
 	rel := o.sim.release()
 	if rel == nil {
 		return false
 	}
+	if o.unprotected[p.Name] && !o.updateIsOver() {
+		return true
+	}
 	if c := o.commits[rel.Status.Epoch]; c != nil && !c.canceled && o.runsContentOf(p, c.to.Digest) {
 		return true
 	}
 	return o.runsContentOf(p, onOffer(rel)) && o.candidateIsApproved(rel)
+}
+
+// updateIsOver reports whether the observation has ended, and worker mail has rolled out.
+func (o *oracle) updateIsOver() bool {
+	rel := o.sim.release()
+	worker := o.sim.workerNamed("mail")
+	if activeIn(rel) == "" || rel.Status.Active.CompletionTime == nil || worker == nil {
+		return false
+	}
+	return worker.Status.Replicas == worker.Status.UpdatedReplicas && worker.Status.AvailableReplicas >= *worker.Spec.Replicas
+}
+
+// wasReplaced reports whether an in-place Pod has earlier content than its Deployment, and no user needs it any more.
+func (o *oracle) wasReplaced(p *corev1.Pod) bool {
+	worker := o.sim.workerNamed(p.Labels[v1alpha1.PartLabel])
+	if worker == nil || worker.Spec.Template.Labels[v1alpha1.ContentLabel] == p.Labels[v1alpha1.ContentLabel] {
+		return false
+	}
+	return o.updateIsOver()
 }

@@ -190,6 +190,9 @@ func (o *oracle) unknownAuthorStays(was, now *v1alpha1.ReleaseStatus) {
 	if c == nil || c.Digest == "" || c.Halted != nil || now.Switch.InFlight() {
 		return
 	}
+	if now.Phase == v1alpha1.PhaseDeleting {
+		return // The candidate can never be promoted, and its Services lose their signatures.
+	}
 	active := activeOf(now)
 	if activeOf(was) != active {
 		return // the next decision compares the candidate with the new active revision

@@ -57,7 +57,7 @@ func TrimPod(p *corev1.Pod) {
 	// Drop the fields.
 	trimMetadata(p)
 	p.OwnerReferences = owners
-	p.Spec = corev1.PodSpec{}
+	p.Spec = corev1.PodSpec{TerminationGracePeriodSeconds: p.Spec.TerminationGracePeriodSeconds}
 	p.Status = corev1.PodStatus{Phase: p.Status.Phase, PodIP: p.Status.PodIP, StartTime: started}
 	for _, c := range conditions {
 		if c.Type == corev1.PodReady {

@@ -164,6 +164,7 @@ func podOf(object *corev1.Pod) world.Pod {
 	if pod.Terminating {
 		pod.GracePeriod = time.Duration(ptr.Deref(object.DeletionGracePeriodSeconds, 0)) * time.Second
 		pod.DeletionTime = object.DeletionTimestamp.Add(-pod.GracePeriod)
+		pod.DeclaredGracePeriod = time.Duration(ptr.Deref(object.Spec.TerminationGracePeriodSeconds, 0)) * time.Second
 	}
 	if owner := metav1.GetControllerOfNoCopy(object); owner != nil {
 		pod.RevisionHash = pod.ContentHash

@@ -5,8 +5,9 @@
 // that its Pods are gone: a finalizer keeps a ReplicaSet, and a grace period can last for days. So this stage keeps a ledger of the
 // content that may run, status.podContent, and terminates each Pod that
 //
-//   - is behind a Service, although its content is neither promoted nor approved, or
-//   - has lost its approval to start.
+//   - is behind a Service, although its content is neither promoted nor approved,
+//   - has lost its approval to start, or
+//   - stays behind a Service after an update has replaced it.
 //
 // For example, people approve a new in-place workload, then veto it, and then promote a fix:
 //
@@ -22,6 +23,7 @@ package verification
 import (
 	"maps"
 	"slices"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/util/sets"
@@ -146,16 +148,50 @@ func (v *State) terminateSurvivors(instance *world.Instance) {
 		if pod.Ended || wantsPodsOf(instance, pod.ContentHash) {
 			continue
 		}
+		if pod.Terminating {
+			v.out.WakeBy(endOfDrain(pod))
+		}
 		switch state := v.stateOf(instance, pod); {
 		case state == v1alpha1.ContentRevoked:
 			v.terminate(instance, pod, graceOfSurvivor, "Pod "+pod.Name+" has lost its approval to start")
 		case state == v1alpha1.ContentPromoted && !pod.Terminating && v.wasRemoved(instance):
 			v.deleteReplicaSet(pod) // It drains like the other Pods of a removed workload.
 			v.out.Delete(effect.Pod, pod.Name, pod.UID, "the active revision no longer has the workload of this Pod")
+		case state == v1alpha1.ContentPromoted && v.shouldHaveBeenReplaced(instance, pod):
+			v.terminate(instance, pod, graceOfSurvivor, "Pod "+pod.Name+" still serves an earlier revision")
 		case state != v1alpha1.ContentUnknown && !pod.Terminating && v.awaitsFirstDeployment(instance):
 			v.terminate(instance, pod, graceOfSurvivor, "Pod "+pod.Name+" has outlived its Deployment")
 		}
 	}
+}
+
+// shouldHaveBeenReplaced reports whether a Service still selects a Pod with earlier content, although the Pod is neither draining nor
+// waiting for an in-place update. With publishNotReadyAddresses, even a terminating Pod receives new connections.
+//
+//guard:i25
+func (v *State) shouldHaveBeenReplaced(instance *world.Instance, pod *world.Pod) bool {
+	active := v.status.Active
+	part := world.Find(v.status.Parts, func(part *v1alpha1.PartStatus) bool { return part.Name == instance.Slot.Workload })
+	if active == nil || part == nil || part.Written == "" {
+		return false
+	}
+	if pod.ContentHash == instance.RevisionHash || !v1alpha1.ServesTraffic(active.Services, part.Name) {
+		return false
+	}
+	if pod.Terminating {
+		return !endOfDrain(pod).IsZero() && v.in.HasPassed(endOfDrain(pod))
+	}
+	return active.CompletionTime != nil && instance.IsComplete(instance.Replicas)
+}
+
+// endOfDrain returns when the approved grace period of a Pod ends, if its deletion has requested a longer one. Otherwise it is zero.
+//
+//guard:i25
+func endOfDrain(pod *world.Pod) time.Time {
+	if pod.GracePeriod <= pod.DeclaredGracePeriod {
+		return time.Time{}
+	}
+	return pod.DeletionTime.Add(pod.DeclaredGracePeriod)
 }
 
 // selectorLabels returns the keys by which new Services select a workload that has started early. Until its promotion, such a Service has

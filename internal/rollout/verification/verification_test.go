@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/internal/rollout/candidate"
@@ -174,5 +175,32 @@ func TestPromotedPodsThatOutliveTheirDeployment(t *testing.T) {
 		{"it has removed the workload", mailIsRemoved, "delete set-x delete x Promoted"},
 		{"the Pod drains", All(mailIsRemoved, xTerminates), "Promoted"},
 		{"the revision is missing", NothingStored, "Promoted"},
+	})
+}
+
+func TestAReplacedPodLeavesItsService(t *testing.T) {
+	const terminated = "terminate x 30s set-x Promoted"
+	updated := func(p *Case) {
+		p.Status.Parts = []v1alpha1.PartStatus{{Kind: mail.Kind, Name: "mail", Written: "a/b"}}
+	}
+	onlyPodX := func(p *Case) { p.Instance(mail).Pods = p.Instance(mail).Pods[:1] }
+	drains := func(since, requested, declared time.Duration) func(*Case) {
+		return func(p *Case) {
+			pod := &p.Instance(mail).Pods[0]
+			pod.Terminating = true
+			pod.DeletionTime = p.Now.Add(-since)
+			pod.GracePeriod = requested
+			pod.DeclaredGracePeriod = declared
+		}
+	}
+	checkRows(t, All(updated, ledgerHas("x", v1alpha1.ContentPromoted)), []Row{
+		{"its Deployment does not count it", AsIs, terminated},
+		{"the update has yet to replace it", func(p *Case) { p.Instance(mail).Total++ }, "Promoted"},
+		{"the observation continues", func(p *Case) { p.Status.Active.CompletionTime = nil }, "Promoted"},
+		{"the Deployment was modified", func(p *Case) { p.Status.Parts[0].Written = "" }, "Promoted"},
+		{"it drains for as long as approved", drains(time.Hour, 24*time.Hour, 24*time.Hour), "Promoted"},
+		{"its extended grace period has just begun", drains(time.Second, 24*time.Hour, time.Minute), "Promoted"},
+		{"it drains for longer than approved", drains(time.Hour, 24*time.Hour, time.Minute), terminated},
+		{"it runs the active content", All(onlyPodX, templateIsX, drains(time.Hour, 24*time.Hour, time.Minute)), "Promoted"},
 	})
 }

@@ -99,6 +99,8 @@ type Pod struct {
 	DeletionTime time.Time
 	// GracePeriod is how long after that time its node has to kill it. It is zero after a forced deletion.
 	GracePeriod time.Duration
+	// DeclaredGracePeriod is the terminationGracePeriodSeconds of a Terminating Pod. A deletion can request any other value.
+	DeclaredGracePeriod time.Duration
 	// OnLostNode is true if it is not ready only because its node does not answer.
 	OnLostNode bool
 	// Ended is true when it has succeeded or failed. Then it gets no more traffic.
