@@ -6,6 +6,7 @@ package authors
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/countersign/countersign/api/v1alpha1"
@@ -134,5 +135,23 @@ func TestNoCauseHidesAnother(t *testing.T) {
 	}
 	if got := unknown.Only(v1alpha1.CauseChanged).String(); got != "ConfigMap 0, ConfigMap 1, ConfigMap 2, and others" {
 		t.Errorf("the message names %s", got)
+	}
+}
+
+func TestARevertedSelectorOfAnAddedServiceHasNoAuthor(t *testing.T) {
+	for history, want := range map[string]string{
+		"a:dev b:argo a:dana":      "dev dana",
+		"a:dev b:eve a:dana b:bob": "dev eve bob",
+		"a:dev b:eve c:dana":       "dev eve dana",
+	} {
+		route := Route{IsAdded: true}
+		for write := range strings.FieldsSeq(history) {
+			hash, user, _ := strings.Cut(write, ":")
+			route.Selectors = append(route.Selectors, configcopy.Change{Hash: hash, Authors: []string{user}})
+			route.SelectorHash = hash
+		}
+		if got := route.unapprovedSelectorWriters(Receipts{}); strings.Join(got.Names, " ") != want || !got.Known {
+			t.Errorf("%s: got %+v, want %s", history, got, want)
+		}
 	}
 }

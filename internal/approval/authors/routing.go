@@ -65,12 +65,29 @@ func (r Route) SelectorNeedsApproval() bool {
 //guard:i6
 func (r Route) unapprovedSelectorWriters(receipts Receipts) Writers {
 	if r.IsAdded {
+		r.Selectors = r.withoutRevertedSelectors()
 		return r.selectorWriters(receipts, "")
 	}
 	writers := r.selectorWriters(receipts, r.PromotedSelector)
 	mayBeUnchanged := r.PromotedSelector == "" && r.SelectsActiveWorkload
 	writers.Known = writers.Known || mayBeUnchanged
 	return writers
+}
+
+// withoutRevertedSelectors omits the other selectors that the Service has had since it first had the current one. Nothing of them
+// remains. For example, Argo Rollouts adds a key to the selector, and the team removes it when it migrates.
+//
+//guard:i6
+func (r Route) withoutRevertedSelectors() (kept []configcopy.Change) {
+	wasReached := false
+	for _, change := range r.Selectors {
+		isCurrent := change.Hash == r.SelectorHash
+		if isCurrent || !wasReached {
+			kept = append(kept, change)
+		}
+		wasReached = wasReached || isCurrent
+	}
+	return kept
 }
 
 //guard:i6
