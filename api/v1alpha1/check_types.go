@@ -52,8 +52,8 @@ type Check struct {
 	// grpc queries each Pod with the gRPC health protocol (grpc.health.v1).
 	// +optional
 	GRPC *GRPCCheck `json:"grpc,omitempty"`
-	// readinessProbe, if true, sends the request of the Pods' own readiness probe. If that probe runs a command, or if
-	// there is none, the check connects to the first port of the Pods. Defaults to false.
+	// readinessProbe, if true, takes the kubelet's verdict on the Pods' readiness probe, and sends no request. Without
+	// such a probe, the check connects to the first port of the Pods. Defaults to false.
 	// +optional
 	ReadinessProbe bool `json:"readinessProbe,omitempty"`
 	// prometheus queries a Prometheus in the cluster about the color, once per run. If
@@ -115,7 +115,7 @@ type Check struct {
 	SuccessThreshold int32 `json:"successThreshold,omitempty"`
 	// failureThreshold is the number of runs that must fail, without a successful run
 	// between them, before the check fails. Defaults to 3. Unless you raise this field or periodSeconds, an afterSwitch check
-	// also fails if all Pods answer wrongly for 3 seconds while the previous Pods answer well.
+	// also fails if all Pods answer wrongly for 3 seconds.
 	// +optional
 	// +kubebuilder:default=3
 	// +kubebuilder:validation:Minimum=1

@@ -49,8 +49,8 @@ type CheckTemplateSpec struct {
 	// grpc queries each Pod with the gRPC health protocol, as in a check.
 	// +optional
 	GRPC *GRPCCheck `json:"grpc,omitempty"`
-	// readinessProbe, if true, sends the request of the Pods' own readiness probe. If that probe runs a command, or if
-	// there is none, the check connects to the first port of the Pods. Defaults to false.
+	// readinessProbe, if true, takes the kubelet's verdict on the Pods' readiness probe, and sends no request. Without
+	// such a probe, the check connects to the first port of the Pods. Defaults to false.
 	// +optional
 	ReadinessProbe bool `json:"readinessProbe,omitempty"`
 	// job runs a Job in the namespace of the Release, as in a check.

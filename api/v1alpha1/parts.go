@@ -3,10 +3,6 @@
 
 package v1alpha1
 
-import (
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-)
-
 // Worker is a further Deployment, such as a frontend or the consumer of a queue. It has no colors. It
 // changes after a promotion, and changes back after a rollback.
 type Worker struct {
@@ -79,12 +75,7 @@ type PartStatus struct {
 	// Internal: a later version can change this field.
 	// +optional
 	Written string `json:"written,omitempty"`
-	// unreadyTime is since when the part fails or has no ready Pod during the observation. Unset
-	// otherwise, and while its Pods wait for quota, a node or a volume.
-	// Internal: a later version can change this field.
-	// +optional
-	UnreadyTime *metav1.Time `json:"unreadyTime,omitempty"`
-	// failedBefore is true if the worker already failed with its earlier content. Its failure then
+	// failedBefore is true if the worker already failed before the promotion. Its failure then
 	// causes no rollback.
 	// Internal: a later version can change this field.
 	// +optional

@@ -292,6 +292,10 @@ type RevisionStatus struct {
 	// from.
 	// Internal: a later version can change this field.
 	RevisionHash string `json:"revisionHash"`
+	// podLabel is the label countersign.dev/revision of the Pods, if an earlier Release has created them. Defaults to revisionHash.
+	// Internal: a later version can change this field.
+	// +optional
+	PodLabel string `json:"podLabel,omitempty"`
 	// specHash identifies the spec without the configuration.
 	// Internal: a later version can change this field.
 	// +optional
@@ -509,8 +513,7 @@ type ActiveStatus struct {
 	// Internal: a later version can change this field.
 	// +optional
 	ObservedTime *metav1.MicroTime `json:"observedTime,omitempty"`
-	// unreadyTime is since when a Pod of the revision fails during the observation, or none is
-	// ready. Evicted Pods do not fail, and new ones have progressDeadlineSeconds to start.
+	// unreadyTime is when the current failure began, if it counts against readinessGraceSeconds. Unset otherwise.
 	// Internal: a later version can change this field.
 	// +optional
 	UnreadyTime *metav1.Time `json:"unreadyTime,omitempty"`
@@ -519,10 +522,24 @@ type ActiveStatus struct {
 	// Internal: a later version can change this field.
 	// +optional
 	FailureTime *metav1.Time `json:"failureTime,omitempty"`
-	// sharedOutage is set if the previous revision has failed too, until this revision recovers.
+	// automaticRollback says whether a failure would be rolled back: Possible, Irreversible, NoTarget or TargetUnhealthy.
+	// Unset after the observation.
+	// +optional
+	AutomaticRollback AutomaticRollback `json:"automaticRollback,omitempty"`
+	// health records earlier failures of both revisions during the observation.
 	// Internal: a later version can change this field.
 	// +optional
-	SharedOutage *SharedOutage `json:"sharedOutage,omitempty"`
+	// +kubebuilder:validation:Schemaless
+	// +kubebuilder:pruning:PreserveUnknownFields
+	// +kubebuilder:validation:Type=object
+	Health HealthRecord `json:"health,omitzero"`
+	// stopped is set if the operator has scaled failed workloads to zero, so that the target of a rollback can start.
+	// Internal: a later version can change this field.
+	// +optional
+	// +kubebuilder:validation:Schemaless
+	// +kubebuilder:pruning:PreserveUnknownFields
+	// +kubebuilder:validation:Type=object
+	Stopped *StoppedWorkloads `json:"stopped,omitempty"`
 	// failed says why the observation failed, if the revision stayed active
 	// nevertheless.
 	// +optional
@@ -549,13 +566,6 @@ const (
 	IdleColorReclaimed IdleColorState = "Reclaimed"
 )
 
-// SharedOutage is a failure of both the active and the previous revision.
-type SharedOutage struct {
-	// recoveryDeadline is until when the active revision may recover too. Unset while the previous revision still fails.
-	// +optional
-	RecoveryDeadline *metav1.Time `json:"recoveryDeadline,omitempty"`
-}
-
 // ShortageStatus is a lack of room for the active Pods. The operator scales the idle color down
 // for a while, so that they can take its place.
 type ShortageStatus struct {
@@ -577,20 +587,13 @@ type PreviousStatus struct {
 	// it observes the active revision.
 	// +optional
 	ScaleDownTime *metav1.Time `json:"scaleDownTime,omitempty"`
-	// failed is true if the revision failed while it was active. Only a request rolls back to it, and only
-	// while its Pods run.
+	// failed is true if the revision failed while it was active. It is a rollback target only while its Pods run.
 	// +optional
 	Failed bool `json:"failed,omitempty"`
 
-	// unhealthy says why the operator would not roll back to the revision automatically. Unset
-	// if it would, and after the observation.
+	// unhealthy says why the revision fails, or cannot take traffic now. Unset if it is healthy, and after the observation.
 	// +optional
 	Unhealthy string `json:"unhealthy,omitempty"`
-	// restartTime is when the operator restarted the Pods, because they have failed a check since the
-	// switch. Unset if it did not.
-	// Internal: a later version can change this field.
-	// +optional
-	RestartTime *metav1.Time `json:"restartTime,omitempty"`
 }
 
 // RolledBackStatus is the revision that the last rollback replaced.
@@ -636,7 +639,7 @@ type RollbackEvidence struct {
 	// pods names up to 10 Pods of the revision. Those that failed are first.
 	// +optional
 	Pods []string `json:"pods,omitempty"`
-	// crash describes a container that ended with an error, with its termination message. Unset if there was none.
+	// crash describes a failed container, with its termination message. Unset if there was none.
 	// +optional
 	Crash string `json:"crash,omitempty"`
 }
@@ -1272,11 +1275,6 @@ type JobStatus struct {
 	// Internal: a later version can change this field.
 	// +optional
 	Trouble string `json:"trouble,omitempty"`
-	// previousUnhealthy is true if the previous revision was unhealthy during or after this run.
-	// A failure then causes no rollback. The operator repeats the Job when that revision recovers.
-	// Internal: a later version can change this field.
-	// +optional
-	PreviousUnhealthy bool `json:"previousUnhealthy,omitempty"`
 }
 
 // HistoryEntry is a switch that was carried out.

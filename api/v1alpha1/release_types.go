@@ -185,7 +185,8 @@ type ReleaseSpec struct {
 	// keepPreviousPods keeps the Pods of the previous revision after a promotion. By default, the
 	// operator replaces them one at a time, a minute after the switch, so that clients with open
 	// connections move to the new revision. That runs the init containers of the previous revision
-	// again. Set it if those must not run after a promotion. Defaults to false.
+	// again. Set it if those must not run after a promotion. After an irreversible revision, the
+	// default is to terminate them without replacement. Defaults to false.
 	// +optional
 	KeepPreviousPods bool `json:"keepPreviousPods,omitempty"`
 
@@ -207,10 +208,9 @@ type ReleaseSpec struct {
 	// +kubebuilder:validation:Maximum=86400
 	ProgressDeadlineSeconds int32 `json:"progressDeadlineSeconds,omitempty"`
 
-	// readinessGraceSeconds is the number of seconds for which some Pods of the active
-	// color may be unready during the observation. After that, the operator rolls back.
-	// It rolls back immediately if no other Pod is ready. Evicted and starting Pods do not
-	// count. Defaults to 15.
+	// readinessGraceSeconds is the total number of seconds for which some active Pods may fail during the
+	// observation. After that, the operator rolls back. It rolls back immediately if a workload has no
+	// healthy Pod left. Evicted and starting Pods do not count. Defaults to 15.
 	// +optional
 	// +kubebuilder:default=15
 	// +kubebuilder:validation:Minimum=0

@@ -224,3 +224,8 @@ const (
 	// them with the next promotion. ConfigAuthorsAnnotation says who changed them.
 	PortsAnnotation = "countersign.dev/ports"
 )
+
+// Label returns the RevisionLabel of the revision's blue/green Pods, which its Services select.
+//
+//guard:i4
+func (r *RevisionStatus) Label() string { return cmp.Or(r.PodLabel, r.RevisionHash) }

@@ -107,7 +107,7 @@ const progressDelay = 2 * time.Second
 func onlyReportsProgress(before, after client.Object) bool {
 	switch now := after.(type) {
 	case *corev1.Pod:
-		hasFailed, _ := caches.Unready(now)
+		hasFailed := len(caches.Faults(now)) > 0
 		isAlive := now.Status.Phase == corev1.PodPending || now.Status.Phase == corev1.PodRunning
 		isStarting := isAlive && !hasFailed && !observe.IsReady(now) && podPriority(before, after) == progressPriority
 		return isStarting && now.Labels[v1alpha1.JobLabel] == ""

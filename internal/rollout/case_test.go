@@ -93,8 +93,6 @@ type model struct {
 	// outcomes are the results of checks, by name. The default is Passed.
 	outcomes map[string]v1alpha1.CheckState
 	results  []world.CheckResult
-	// previousUnreachedSince is since when a Pod of the previous revision is out of reach, or zero.
-	previousUnreachedSince time.Time
 	// sick are the colors whose Pods fail each request, and how.
 	sick map[v1alpha1.Color]world.CheckFault
 	// silentPod answers no check, and is out of reach unless its failures count. Kubernetes has missed the node of lostPod.
@@ -497,15 +495,19 @@ func (w *model) asRead(m *color, name string) world.Instance {
 	for i := range m.replicas {
 		out.Pods = append(out.Pods, world.Pod{
 			ContentHash:  m.revision,
-			CreationTime: w.now, // so no Pod had traffic before a switch; stage serving and the simulation test their replacement
+			CreationTime: w.now.Add(time.Hour), // so no Pod had traffic before a switch; stage serving and the simulation test their replacement
 			Name:         fmt.Sprintf("%s-%d", out.Name, i), IP: fmt.Sprintf("10.0.0.%d", i), RevisionHash: m.revision, Ready: i < m.ready(), Images: m.images(),
 		})
 		if pod := &out.Pods[i]; !pod.Ready {
-			pod.Trouble, pod.Failed = m.trouble, m.starting.IsZero() && !m.waiting
+			pod.Trouble = m.trouble
 			pod.StartTime = m.starting
-			pod.Crashes = m.crashes
-			if pod.Unschedulable = w.room > 0 && i >= m.placed; pod.Unschedulable {
-				pod.Failed = false
+			pod.Unschedulable = w.room > 0 && i >= m.placed
+			switch {
+			case pod.Unschedulable || m.waiting || !m.starting.IsZero():
+			case m.crashes > 0:
+				pod.Faults = stagetest.Crashed(m.crashes)
+			default:
+				pod.Faults = stagetest.FailedProbe
 			}
 		}
 		if pod := &out.Pods[i]; pod.Name == w.lostPod {

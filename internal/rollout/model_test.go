@@ -88,7 +88,7 @@ func (w *model) probe(runs []effect.CheckRun) bool {
 	for _, r := range runs {
 		found := w.find(r)
 		for _, had := range w.results {
-			if had.Stage == found.Stage && had.Name == found.Name && had.Digest == found.Digest && had.State == found.State {
+			if had.Stage == found.Stage && had.Name == found.Name && had.Version == found.Version && had.Digest == found.Digest && had.State == found.State {
 				found.At = had.At
 			}
 		}
@@ -108,25 +108,18 @@ func (w *model) find(r effect.CheckRun) world.CheckResult {
 	if state := w.outcomes[r.Check.Name]; state != "" && (r.Stage == v1alpha1.StageBeforeSwitch || r.Stage == v1alpha1.StageAfterSwitch) {
 		found.State = state
 	}
-	if i := slices.IndexFunc(w.results, func(had world.CheckResult) bool { return had.Stage == r.Stage && had.Name == found.Name }); i >= 0 && r.Stage == effect.StagePrevious {
-		if found.PassedFrom = w.results[i].PassedFrom; found.PassedFrom.IsZero() && w.results[i].State == v1alpha1.CheckPassed {
-			found.PassedFrom = w.results[i].At
-		}
-	}
 	if slices.ContainsFunc(r.Targets, func(target world.CheckTarget) bool { return target.Pod == w.silentPod }) {
 		found.State = v1alpha1.CheckRunning
 		found.Pod = w.silentPod
 		found.Failures = w.failuresOfSilentPod
-	}
-	if r.Stage == effect.StagePrevious {
-		found.UnreachedSince = w.previousUnreachedSince
+		found.MissesPod = found.Failures == 0
 	}
 	for c, fault := range w.sick {
 		if fault&^r.IgnoredFaults == 0 || len(r.Targets) == 0 || !strings.Contains(r.Targets[0].Pod, string(c)) {
 			continue
 		}
 		found.State, found.Unreachable = v1alpha1.CheckFailed, fault&^world.WrongAnswer
-		if r.Stage == effect.StageConnect || r.Stage == v1alpha1.StageBeforeSwitch && fault == world.NoAnswer {
+		if r.Stage == effect.StageConnect || r.Stage == v1alpha1.StageBeforeSwitch && fault == world.NoAnswer || fault == world.Unreachable {
 			found.State = v1alpha1.CheckInconclusive
 		}
 	}
@@ -198,6 +191,10 @@ func (w *model) carry(a effect.Action) bool {
 		for _, m := range w.colors {
 			m.leftovers = slices.DeleteFunc(m.leftovers, isTerminated)
 		}
+	case effect.UnroutePod:
+		for _, m := range w.colors {
+			m.leftovers = slices.DeleteFunc(m.leftovers, func(pod world.Pod) bool { return pod.Name == a.Name })
+		}
 	case effect.TakeOwnership:
 		svc := w.services[a.Service]
 		return w.fresh(svc.version, a.ResourceVersion) && w.touch(&svc.version, func() {
@@ -237,7 +234,11 @@ func (w *model) carry(a effect.Action) bool {
 			if a.Overlap && a.Slots[name].Color != "" && had[v1alpha1.ColorLabel] == string(a.To.Other()) {
 				return bothColors
 			}
-			return a.Slots[name].Labels("shop")
+			selector := a.Slots[name].Labels("shop")
+			if a.Slots[name].Color != "" {
+				selector[v1alpha1.RevisionLabel] = a.Revision
+			}
+			return selector
 		})
 	case effect.Fence:
 		return w.write(a.Services, a.Epoch, nil)
@@ -443,6 +444,7 @@ func (w *model) follow() {
 		}
 		for c, m := range w.colors {
 			labels := map[string]string{v1alpha1.ReleaseLabel: "shop", v1alpha1.ColorLabel: string(c), v1alpha1.RoutableLabel: "true", "app": m.template.Labels["app"]}
+			labels[v1alpha1.RevisionLabel] = m.revision
 			if !selects(svc.selector, labels) {
 				continue
 			}
@@ -476,7 +478,8 @@ func (w *model) read(ref v1alpha1.ServiceRef) world.Service {
 		if len(svc.marks.Added) > 0 {
 			out.Presence = pruning.Gone
 		}
-		if len(svc.selector) == 2 && svc.selector[v1alpha1.ReleaseLabel] == "shop" {
+		out.Revision = svc.selector[v1alpha1.RevisionLabel]
+		if len(withoutRevision(svc.selector)) == 2 && svc.selector[v1alpha1.ReleaseLabel] == "shop" {
 			out.Workload = v1alpha1.SlotOf(v1alpha1.Deployment, svc.selector).Workload
 		}
 		out.Manifest.Selector = svc.manifestSelector
@@ -500,7 +503,7 @@ func (w *model) read(ref v1alpha1.ServiceRef) world.Service {
 }
 
 func routesTo(selector map[string]string) (v1alpha1.Color, bool) {
-	if len(selector) != 2 || selector[v1alpha1.ReleaseLabel] != "shop" || selector[v1alpha1.ColorLabel] == "" {
+	if len(withoutRevision(selector)) != 2 || selector[v1alpha1.ReleaseLabel] != "shop" || selector[v1alpha1.ColorLabel] == "" {
 		return "", false
 	}
 	c := selector[v1alpha1.ColorLabel]
@@ -576,4 +579,10 @@ func spell(a effect.Action) string {
 		return fmt.Sprintf("MarkConfig %s %t", a.Name, a.Unused)
 	}
 	return kind
+}
+
+func withoutRevision(selector map[string]string) map[string]string {
+	selector = maps.Clone(selector)
+	delete(selector, v1alpha1.RevisionLabel)
+	return selector
 }

@@ -355,7 +355,8 @@ func describeUndo(after *revision.Revision, hasEarlierRevision bool) string {
 		return "Not safely. The author marked it as irreversible, so there is no automatic rollback"
 	}
 
-	answer := "Yes. It is rolled back automatically if it fails within " + wording.Seconds(after.Spec.ObservationSeconds)
+	checks := cmp.Or(after.ResolvedSpec().Checks, &v1alpha1.Checks{})
+	answer := "Yes. " + DescribeAutomaticRollback(after.Spec.ObservationSeconds, checks.AfterSwitch)
 	if after.Spec.ObservationSeconds == 0 {
 		answer = "Yes, but only by hand"
 	}
@@ -364,7 +365,17 @@ func describeUndo(after *revision.Revision, hasEarlierRevision bool) string {
 		steps = append(steps, step.Name)
 	}
 	if len(steps) > 0 {
-		answer += ". That does not undo " + nameFew("step", steps)
+		answer += ". A rollback does not undo " + nameFew("step", steps)
 	}
 	return answer
+}
+
+// DescribeAutomaticRollback promises only what the checks of an observation can see.
+func DescribeAutomaticRollback(observationSeconds int32, checks []v1alpha1.Check) string {
+	within := " within " + wording.Seconds(observationSeconds)
+	seesResponses := func(check v1alpha1.Check) bool { return check.TCP == nil && !check.ReadinessProbe }
+	if slices.ContainsFunc(checks, seesResponses) {
+		return "It is rolled back automatically if its Pods or checks fail" + within
+	}
+	return "It is rolled back automatically if it crashes or fails its probes" + within + ", but not for errors or latency"
 }

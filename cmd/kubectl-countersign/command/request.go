@@ -36,7 +36,7 @@ func (p *plugin) rollbackCommand() *cobra.Command {
 		}
 		versions := summary.VersionsOf(&rel.Status)
 		if previous := rel.Status.Previous; previous != nil && previous.Unhealthy != "" && p.asksAboutTraffic() {
-			p.printLine("Warning: %s %s", versions.Previous, wording.OneLine(previous.Unhealthy))
+			p.printLine("Warning: %s is not healthy. %s", versions.Previous, wording.OneLine(previous.Unhealthy))
 		}
 		if err := p.confirmTraffic("This moves %s. Roll back?", describeMove(rel, versions.Active, versions.Previous)); err != nil {
 			return err

@@ -102,7 +102,7 @@ func isIndependent(action effect.Action) bool {
 		return action.Kind == effect.Pod
 	case effect.AlignSelector, effect.DisownFields, effect.StoreRevision, effect.RestoreOriginal, effect.Scale, effect.Restart,
 		effect.RotateSecret, effect.ApplyInPlace, effect.ShowPods, effect.RunOnce, effect.NarrowBudget, effect.InheritMetadata,
-		effect.EndDeferral, effect.TerminatePod, effect.TakeBackService:
+		effect.EndDeferral, effect.TerminatePod, effect.UnroutePod, effect.TakeBackService:
 		return true
 	}
 	return false
@@ -189,6 +189,8 @@ func (a *Actor) doAction(ctx context.Context, rel *v1alpha1.Release, action effe
 		return a.orphanObject(ctx, rel, action)
 	case effect.TerminatePod:
 		return a.terminatePod(ctx, rel, action)
+	case effect.UnroutePod:
+		return a.unroutePod(ctx, rel, action)
 	case effect.TakeBackService:
 		return a.takeBackService(ctx, rel, action)
 	case effect.Delete:

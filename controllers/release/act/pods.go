@@ -46,8 +46,14 @@ func (a *Actor) terminatePod(ctx context.Context, rel *v1alpha1.Release, t effec
 	if client.IgnoreNotFound(err) != nil {
 		return fmt.Errorf("delete Pod %s: %w", key, err)
 	}
-	unroute := Patch{}.Test(t.UID, "metadata", "uid")
-	for _, label := range append([]string{v1alpha1.ColorLabel, v1alpha1.RoutableLabel, v1alpha1.PartLabel}, t.SelectorLabels...) {
+	return a.unroutePod(ctx, rel, effect.UnroutePod{Name: t.Name, UID: t.UID}, t.SelectorLabels...)
+}
+
+//guard:i25
+func (a *Actor) unroutePod(ctx context.Context, rel *v1alpha1.Release, pod effect.UnroutePod, moreLabels ...string) error {
+	ref := effect.Ref{Kind: effect.Pod, Name: pod.Name}
+	unroute := Patch{}.Test(pod.UID, "metadata", "uid")
+	for _, label := range append([]string{v1alpha1.ColorLabel, v1alpha1.RoutableLabel, v1alpha1.PartLabel}, moreLabels...) {
 		unroute = unroute.Drop("metadata", "labels", label)
 	}
 	return client.IgnoreNotFound(a.patch(ctx, blankObject(rel, ref), unroute))

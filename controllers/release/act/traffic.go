@@ -246,6 +246,9 @@ func (a *Actor) shiftTraffic(ctx context.Context, rel *v1alpha1.Release, s effec
 		to.ports = s.Ports[svc.Service]
 		to.urgent = s.Urgent
 		to.selector = s.Slots[svc.Service].Labels(rel.Name)
+		if s.Slots[svc.Service].Color != "" {
+			to.selector[v1alpha1.RevisionLabel] = s.Revision
+		}
 		if s.Overlap && svc.Selector[v1alpha1.ColorLabel] == string(s.To.Other()) {
 			to.selector = world.SelectorOfBoth(rel.Name)
 		}

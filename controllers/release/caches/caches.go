@@ -315,6 +315,7 @@ func trimMetadata(m metav1.Object) {
 		v1alpha1.ReleaseLabel,
 		v1alpha1.ColorLabel,
 		v1alpha1.RevisionLabel,
+		v1alpha1.RoutableLabel,
 		v1alpha1.RoleLabel,
 		v1alpha1.PartLabel,
 		v1alpha1.CronJobLabel,

@@ -4,10 +4,7 @@
 package caches
 
 import (
-	"slices"
-	"strconv"
 	"strings"
-	"time"
 
 	appsv1 "k8s.io/api/apps/v1"
 	batchv1 "k8s.io/api/batch/v1"
@@ -22,11 +19,8 @@ import (
 	"github.com/countersign/countersign/internal/workload/propagation"
 )
 
-// Cached Pods, and the Jobs of parts, have these annotations instead of their specs.
-const (
-	copiesKey  = "copies"
-	crashesKey = "crashes"
-)
+// Cached Pods, and the Jobs of parts, have this annotation instead of their specs.
+const copiesKey = "copies"
 
 func trimCronJob(c *batchv1.CronJob) {
 	annotations := pickKeys(c.Annotations, v1alpha1.EpochAnnotation, v1alpha1.PartHashAnnotation, v1alpha1.DigestAnnotation,
@@ -57,35 +51,6 @@ func Copies(o metav1.Object, pod corev1.PodSpec) (refs []v1alpha1.ConfigRef) {
 		}
 	}
 	return refs
-}
-
-// Crashes returns how often a container of a Pod has ended, if its last end was a failure. restarted is the time
-// when the container started again, or zero. A reboot of the node does not count as a crash.
-//
-//guard:i11
-func Crashes(p *corev1.Pod) (n int32, restarted time.Time) {
-	if isFromCache(p) {
-		count, since, _ := strings.Cut(p.Annotations[crashesKey], " ")
-		number, _ := strconv.ParseInt(count, 10, 32)
-		if seconds, err := strconv.ParseInt(since, 10, 64); err == nil && seconds > 0 {
-			restarted = time.Unix(seconds, 0)
-		}
-		return int32(number), restarted
-	}
-	for _, s := range slices.Concat(p.Status.InitContainerStatuses, p.Status.ContainerStatuses) {
-		ended := lastCrash(p, s)
-		switch {
-		case ended == nil || strings.HasSuffix(ended.Reason, "Unknown"):
-		case s.State.Running == nil:
-			n = max(n, s.RestartCount+1)
-		default:
-			n = max(n, s.RestartCount)
-			if s.State.Running.StartedAt.After(restarted) {
-				restarted = s.State.Running.StartedAt.Time
-			}
-		}
-	}
-	return n, restarted
 }
 
 // partAnnotations returns the annotations that a Pod or Job of a part has in the cache. Other objects get none.

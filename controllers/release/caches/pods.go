@@ -5,15 +5,14 @@ package caches
 
 import (
 	"cmp"
+	"encoding/json"
 	"fmt"
 	"maps"
 	"slices"
 	"strings"
-	"time"
 
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/utils/ptr"
 
 	"github.com/countersign/countersign/api/v1alpha1"
@@ -25,11 +24,10 @@ import (
 const (
 	imagesKey   = "images"
 	troubleKey  = "trouble"
-	failedKey   = "failed"
+	faultsKey   = "faults"
 	unplacedKey = "unplaced"
 	initKey     = "init"
-	crashKey    = "crash"
-	evictedKey  = "evicted"
+	probeKey    = "probe"
 	lostKey     = "lost"
 )
 
@@ -42,16 +40,15 @@ func TrimPod(p *corev1.Pod) {
 	owners := controllerRef(p)
 	images := Images(p)
 	trouble := Trouble(p)
-	failed, started := Unready(p)
+	started := StartTime(p)
+	faults := Faults(p)
+	probe := PendingProbe(p)
 	unplaced := Unplaced(p)
 	lost := IsOnLostNode(p)
 	initContainer := InitContainer(p)
 	test := encodeTest(p)
 	logs := Logs(p)
-	crash := Crash(p)
 	ofPart := partAnnotations(p, p.Spec)
-	crashes, restarted := Crashes(p)
-	evicted := EvictionByOwnFault(p)
 	conditions := p.Status.Conditions
 
 	// Drop the fields.
@@ -68,17 +65,12 @@ func TrimPod(p *corev1.Pod) {
 	// Keep the results as annotations.
 	p.Annotations = map[string]string{imagesKey: encodeImages(images), troubleKey: trouble}
 	maps.Copy(p.Annotations, ofPart)
-	if crashes > 0 {
-		p.Annotations[crashesKey] = fmt.Sprint(crashes, restarted.Unix())
+	if len(faults) > 0 {
+		encoded, _ := json.Marshal(faults) // it has only strings, numbers and times
+		p.Annotations[faultsKey] = string(encoded)
 	}
-	if crash != "" {
-		p.Annotations[crashKey] = crash
-	}
-	if !evicted.IsZero() {
-		p.Annotations[evictedKey] = evicted.Format(time.RFC3339)
-	}
-	if failed {
-		p.Annotations[failedKey] = "true"
+	if probe != "" {
+		p.Annotations[probeKey] = probe
 	}
 	if initContainer != "" {
 		p.Annotations[initKey] = initContainer
@@ -132,53 +124,6 @@ func Images(p *corev1.Pod) map[string]string {
 	return images
 }
 
-// Unready says why a Pod is not ready. failed is true if that is its own fault: a container crashed, or was ready
-// before. If the Pod has yet to become ready, started is the time since which its containers run. Both results are
-// empty while the Pod waits for a node or an image, or if Kubernetes disrupts it.
-//
-// For example, a container has run since 10:00:05, and is not ready. If the condition Ready has been false since
-// 10:00:00, the Pod is still starting, and started is 10:00:05. If it became false at 10:07:00, the Pod has failed.
-//
-//guard:i11
-func Unready(p *corev1.Pod) (failed bool, started *metav1.Time) {
-	if isFromCache(p) {
-		return p.Annotations[failedKey] != "", p.Status.StartTime
-	}
-
-	var readyChanged metav1.Time
-	for _, c := range p.Status.Conditions {
-		// If a node is lost, Kubernetes changes only the condition Ready, and not ContainersReady.
-		rulesOutFailure := c.Type == corev1.PodReady || c.Type == corev1.ContainersReady || c.Type == corev1.DisruptionTarget
-		if c.Status == corev1.ConditionTrue && rulesOutFailure {
-			return false, nil
-		}
-		if c.Type == corev1.PodReady {
-			readyChanged = c.LastTransitionTime
-		}
-	}
-	if p.DeletionTimestamp != nil || p.Status.Phase == corev1.PodFailed || p.Status.Phase == corev1.PodSucceeded {
-		return false, nil
-	}
-
-	for _, s := range slices.Concat(p.Status.InitContainerStatuses, p.Status.ContainerStatuses) {
-		if s.Ready {
-			continue
-		}
-		ended := cmp.Or(s.State.Terminated, s.LastTerminationState.Terminated)
-		initCompleted := ended != nil && ended.ExitCode == 0 && runsToCompletion(p, s.Name)
-		if ended != nil && !initCompleted && !strings.HasSuffix(ended.Reason, "Unknown") { // after a reboot, the reason is unknown
-			return true, nil
-		}
-		if running := s.State.Running; running != nil && (started == nil || started.Before(&running.StartedAt)) {
-			started = &running.StartedAt
-		}
-	}
-	if started != nil && started.Before(&readyChanged) {
-		return true, nil
-	}
-	return false, started.DeepCopy()
-}
-
 // IsOnLostNode reports whether Kubernetes has taken a ready Pod out of traffic because its node does not answer. That changes only
 // the condition Ready. A readiness gate has the same effect, but the kubelet then gives that as the reason.
 func IsOnLostNode(p *corev1.Pod) bool {
@@ -197,48 +142,6 @@ func runsToCompletion(p *corev1.Pod, name string) bool {
 		return c.Name == name && ptr.Deref(c.RestartPolicy, "") == corev1.ContainerRestartPolicyAlways
 	}
 	return isInit && !slices.ContainsFunc(p.Spec.InitContainers, isSidecar)
-}
-
-// lastCrash returns how a container last ended, if that was a failure. A server should never end, and it exits with 0 when the
-// kubelet stops it for its liveness probe. But a worker may end on purpose, for example after some number of tasks.
-//
-//guard:i11
-func lastCrash(p *corev1.Pod, s corev1.ContainerStatus) *corev1.ContainerStateTerminated {
-	ended := cmp.Or(s.State.Terminated, s.LastTerminationState.Terminated)
-	shouldServe := p.Labels[v1alpha1.ColorLabel] != "" && p.DeletionTimestamp == nil && !runsToCompletion(p, s.Name)
-	if ended != nil && ended.ExitCode == 0 && !shouldServe {
-		return nil
-	}
-	return ended
-}
-
-// EvictionByOwnFault returns when the kubelet ended a Pod of a Deployment for exceeding one of its own limits, such as the size of
-// an emptyDir. It is zero for any other Pod.
-//
-// If the containers exit with 0, such a Pod has no reason (kubernetes/kubernetes#120182). So each end counts, except that of a
-// Pod which was deleted, disrupted, or refused by its node.
-//
-//guard:i11
-func EvictionByOwnFault(p *corev1.Pod) time.Time {
-	if isFromCache(p) {
-		if p.Annotations[evictedKey] == "" {
-			return time.Time{}
-		}
-		evicted, _ := time.Parse(time.RFC3339, p.Annotations[evictedKey]) // TrimPod has written it
-		return evicted
-	}
-	hasEnded := p.Status.Phase == corev1.PodFailed || p.Status.Phase == corev1.PodSucceeded
-	wasDisrupted := p.DeletionTimestamp != nil || hasCondition(p, corev1.DisruptionTarget)
-	nodeIsTheCause := (p.Status.Reason != "" && p.Status.Reason != "Evicted") || strings.Contains(p.Status.Message, "The node ")
-	if !hasEnded || wasDisrupted || nodeIsTheCause || p.Spec.RestartPolicy != corev1.RestartPolicyAlways {
-		return time.Time{}
-	}
-	for _, c := range p.Status.Conditions {
-		if c.Type == corev1.PodReady && c.Status == corev1.ConditionFalse {
-			return c.LastTransitionTime.UTC()
-		}
-	}
-	return time.Time{}
 }
 
 // Unplaced reports whether a Pod fits on no node, or waits for its PersistentVolumeClaims. The kubelet mounts
@@ -298,6 +201,11 @@ func Trouble(p *corev1.Pod) string {
 		waiting := s.State.Waiting
 		switch {
 		case ended != nil && p.Labels[v1alpha1.PinLabel] != "": // its command is meant to fail
+		case s.Ready && s.State.Running != nil:
+		case p.Labels[v1alpha1.JobLabel] == "" && failsReadinessProbe(p, s):
+			return fmt.Sprintf("the readiness probe of its container %s failed (Pod %s)", s.Name, p.Name)
+		case crashed && ended.Reason == reasonOOMKilled:
+			return fmt.Sprintf("its container %s was OOMKilled (%s)", s.Name, whereToFindLogs(p, s.Name))
 		case crashed && ended.Message != "" && !isStep(p): // the message of a step contains its logs
 			return fmt.Sprintf("its container %s ended with exit code %d and the message %q",
 				s.Name, ended.ExitCode, shortenToLine(ended.Message, 160))
@@ -305,7 +213,7 @@ func Trouble(p *corev1.Pod) string {
 			return fmt.Sprintf("its container %s ended with exit code %d (%s)", s.Name, ended.ExitCode, whereToFindLogs(p, s.Name))
 		case waiting != nil && waiting.Reason == "CrashLoopBackOff":
 			return fmt.Sprintf("its container %s keeps ending (%s)", s.Name, whereToFindLogs(p, s.Name))
-		case waiting != nil && waiting.Reason != "" && waiting.Reason != "ContainerCreating" && waiting.Reason != "PodInitializing":
+		case cannotStart(s):
 			return fmt.Sprintf("its container %s cannot start with image %s (%s)",
 				s.Name, shortenToLine(s.Image, maxImageBytes), stableReason(waiting.Reason))
 		}
@@ -320,35 +228,6 @@ func whereToFindLogs(p *corev1.Pod, container string) string {
 		return "Pod " + p.Name
 	}
 	return fmt.Sprintf("kubectl logs %s -n %s -c %s", p.Name, p.Namespace, container)
-}
-
-// maxCrashBytes is how much of a termination message a rollback keeps.
-const maxCrashBytes = 1024
-
-// Crash describes how a Pod or one of its containers has failed, or is empty.
-func Crash(p *corev1.Pod) string {
-	if isFromCache(p) {
-		return p.Annotations[crashKey]
-	}
-	if !EvictionByOwnFault(p).IsZero() {
-		why := cmp.Or(shortenToLine(p.Status.Message, maxCrashBytes), "its events say which limit it has exceeded")
-		return fmt.Sprintf("Kubernetes ended Pod %s: %s", p.Name, why)
-	}
-	for _, s := range slices.Concat(p.Status.InitContainerStatuses, p.Status.ContainerStatuses) {
-		ended := lastCrash(p, s)
-		if ended == nil {
-			continue
-		}
-		crash := fmt.Sprintf("Container %s of Pod %s ended with exit code %d", s.Name, p.Name, ended.ExitCode)
-		if ended.Reason == "OOMKilled" {
-			crash += ", because it ran out of memory"
-		}
-		if ended.Message != "" {
-			crash += ": " + shortenToLine(ended.Message, maxCrashBytes)
-		}
-		return crash
-	}
-	return ""
 }
 
 // stableReason returns the same reason for ErrImagePull and ImagePullBackOff. The kubelet alternates

@@ -9,11 +9,13 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
+	"sync/atomic"
 	"time"
 
-	"github.com/countersign/countersign/internal/rollout/world"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/countersign/countersign/internal/rollout/world"
 )
 
 // question sends one request to a Pod. It returns nil if the Pod answers as expected. An unclear
@@ -60,6 +62,8 @@ func (a *asker) newQuestion(ctx context.Context, release types.NamespacedName, r
 			return nil, err
 		}
 		return grpcQuestion(*c.GRPC, config), nil
+	case c.ReadinessProbe: // Only Pods that pass the kubelet's probe are targets.
+		return func(context.Context, Target) error { return nil }, nil
 	case c.Prometheus != nil:
 		return a.prometheusQuestion(ctx, release, *c.Prometheus, run)
 	case c.API != nil:
@@ -85,11 +89,15 @@ func withTimeout(ask question, run Run) question {
 		}
 		ctx, cancel := context.WithTimeout(ctx, timeout)
 		defer cancel()
-		err := ask(ctx, t)
+		var connected atomic.Bool
+		err := ask(context.WithValue(ctx, connectedKey{}, &connected), t)
 		// A query can say no although one of its requests has timed out, and no Pod is to blame for that timeout.
 		if err != nil && !isUnclear(err) && !run.Check.IsQuery() && errors.Is(ctx.Err(), context.DeadlineExceeded) {
 			text := fmt.Sprintf("Pod %s did not answer within %d s", t.Pod, int(timeout/time.Second))
 			err = noAnswerError{text, world.NoAnswer}
+		}
+		if faultOf(err) == world.NoAnswer && !connected.Load() && !run.Check.IsQuery() {
+			err = noAnswerError{"Pod " + t.Pod + " cannot be reached", world.Unreachable}
 		}
 		return unlessIgnored(run, err)
 	}

@@ -10,9 +10,7 @@
 // When a result changes, the Prober triggers a reconcile. Each result names the digest that it is for, so a
 // result of an earlier revision never counts for a new revision.
 //
-// When a shared database fails, the checks of the active color can notice it before those of the previous color
-// do. A rollback would not help then. So before a failure can cause a rollback, the Prober repeats the checks of
-// the other color.
+// The Prober only reports results. Package health decides what they mean for a rollback.
 //
 // A query that ends in "or vector(0)" has a result even if Prometheus has never scraped the Pods. So a
 // Prometheus check first asks whether there is data about the tested Pods.
@@ -27,9 +25,10 @@ package checks
 import (
 	"time"
 
+	"k8s.io/apimachinery/pkg/types"
+
 	"github.com/countersign/countersign/internal/rollout/effect"
 	"github.com/countersign/countersign/internal/rollout/world"
-	"k8s.io/apimachinery/pkg/types"
 )
 
 // Package rollout defines these types, because it decides which checks run.

@@ -9,10 +9,11 @@ import (
 	"slices"
 	"time"
 
+	"k8s.io/apimachinery/pkg/util/sets"
+
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/internal/rollout/effect"
 	"github.com/countersign/countersign/internal/rollout/world"
-	"k8s.io/apimachinery/pkg/util/sets"
 )
 
 // errNotReady is neither a success nor a failure. The operator watches the readiness of Pods
@@ -42,6 +43,8 @@ func isFailure(err error) bool {
 	return err != nil && !isUnclear(err) && !errors.Is(err, errNotReady) && !errors.Is(err, errPodsChanged)
 }
 
+func isUnreached(err error) bool { return faultOf(err) == world.Unreachable }
+
 // podFailure is the failure of one Pod.
 type podFailure struct {
 	error
@@ -57,10 +60,6 @@ func isAfterSwitch(run Run) bool {
 
 // combineResults combines the results of all Pods in a round. A failure counts only if the Pod is still
 // among currentTargets.
-//
-// One failed Pod fails the round, except that a quarter of the Pods of the previous revision may fail. For example,
-// a previous revision with 8 Pods passes if 2 of them fail, and fails if 3 do. Up to half of its Pods may also be
-// out of reach, so that a lost node does not delay a rollback.
 //
 //guard:i8
 func combineResults(run Run, errs []error, currentTargets []Target) error {
@@ -88,13 +87,8 @@ func combineResults(run Run, errs []error, currentTargets []Target) error {
 		}
 	}
 
-	var toleratedFailures, toleratedUnreached int
-	if run.Stage == effect.StagePrevious {
-		toleratedFailures = (len(errs) - len(unreached)) / 4
-		toleratedUnreached = len(errs) / 2
-	}
-	if len(failed) <= toleratedFailures {
-		if len(unreached) > toleratedUnreached {
+	if len(failed) == 0 {
+		if len(unreached) > 0 {
 			return unreached[0]
 		}
 		return otherErr
@@ -172,7 +166,7 @@ func (st *runState) addRound(err error, now time.Time) bool {
 	return true
 }
 
-// connectionFault returns Refused or NoAnswer if that fault is the reason for the new state, and 0 otherwise.
+// connectionFault returns a fault other than WrongAnswer if that is the reason for the new state, and 0 otherwise.
 //
 //guard:i8
 func (st *runState) connectionFault(err error, state v1alpha1.CheckState) world.CheckFault {
@@ -194,14 +188,14 @@ func (st *runState) hasFailedBeforeSwitch() bool {
 func (st *runState) failureThreshold() int32 { return max(st.run.Check.FailureThreshold, 1) }
 
 // mayBeNetworkFault reports whether a failed round says nothing about the revision, because the operator may not have reached a Pod. If
-// an active Pod is reachable but silent, package rollout decides this question, because it compares both colors.
+// an active Pod is reachable but silent, package health decides this question, because it compares both colors.
 //
 //guard:i8
 func (st *runState) mayBeNetworkFault(err error) bool {
 	if st.run.Stage == effect.StageConnect || isUnreached(err) {
 		return true
 	}
-	return st.run.Stage == v1alpha1.StageBeforeSwitch && faultOf(err) == world.NoAnswer
+	return st.run.Stage == v1alpha1.StageBeforeSwitch && faultOf(err)&world.Silence != 0
 }
 
 // nextState returns the state and message after a round, unless they stay the same. Messages contain no running
@@ -210,7 +204,6 @@ func (st *runState) mayBeNetworkFault(err error) bool {
 //   - Before the switch, a failure is final. A check that passed stays passed until it fails or gets no answer.
 //   - After the switch, a check must pass each time. A failed check recovers when it passes. If it failed only
 //     for lack of an answer, an unclear answer makes it inconclusive.
-//   - The previous revision fails with one round. It recovers after as many rounds as the active one needs to fail.
 //
 //guard:i8
 func (st *runState) nextState(err error, failures int32) (state v1alpha1.CheckState, message string, changes bool) {
@@ -241,12 +234,14 @@ func (st *runState) stateAtThreshold(err error, failures int32) (v1alpha1.CheckS
 		return v1alpha1.CheckPassed, passedMessage(st.run.Check)
 	case isUnclear(err) && failedForLackOfAnswer:
 		return v1alpha1.CheckInconclusive, err.Error()
+	case errors.Is(err, errNotReady) && isAfterSwitch(st.run): // The Pods that failed have left the Services.
+		return v1alpha1.CheckRunning, err.Error()
 	case !isFailure(err):
 		return "", ""
-	case st.run.Stage == effect.StagePrevious:
-		return v1alpha1.CheckFailed, err.Error()
 	case st.unanswered >= st.failureThreshold():
 		return v1alpha1.CheckInconclusive, err.Error()
+	case st.unanswered > 0:
+		return "", ""
 	case failures == 1 && st.failureThreshold() == 1:
 		return v1alpha1.CheckFailed, err.Error()
 	case failures >= st.failureThreshold():
@@ -274,48 +269,16 @@ func (st *runState) stateBelowThreshold(err error) (v1alpha1.CheckState, string)
 //
 //guard:i8
 func (st *runState) neededPasses() int32 {
-	switch {
-	case st.run.Stage == v1alpha1.StageBeforeSwitch:
+	if st.run.Stage == v1alpha1.StageBeforeSwitch {
 		return max(st.run.Check.SuccessThreshold, 1)
-	case st.run.Stage == effect.StagePrevious && st.result.State == v1alpha1.CheckFailed:
-		return st.failureThreshold()
 	}
 	return 1
 }
 
-// causesRollbackWith reports whether a round and the result of the other color together cause a rollback.
-//
-//guard:i11
-func (st *runState) causesRollbackWith(other *runState, r round) bool {
-	mayRollBack := st.allowsRollback(r.err) || st.exceedsOutageLimit(r)
-	return mayRollBack && other.run.Stage != st.run.Stage && other.resultSupportsRollback()
-}
-
-// allowsRollback reports whether a round makes the active revision fail, or the previous one pass or answer again.
-//
-//guard:i11
-func (st *runState) allowsRollback(err error) bool {
-	if st.run.Stage == effect.StagePrevious {
-		if isFailure(err) { // also a wrong answer shows that the operator's network works
-			return faultOf(err) == world.WrongAnswer && (st.result.Unreachable != 0 || st.result.State == v1alpha1.CheckRunning)
-		}
-		return err == nil && st.result.State != v1alpha1.CheckPassed && st.passes+1 >= st.neededPasses()
-	}
-	reachesThreshold := st.result.State != v1alpha1.CheckFailed && st.result.Failures+1 >= st.failureThreshold()
-	return st.run.Stage == v1alpha1.StageAfterSwitch && isFailure(err) && reachesThreshold
-}
-
-// resultSupportsRollback reports whether the result says that the active revision fails, or that the previous one answers.
-//
-//guard:i11
-func (st *runState) resultSupportsRollback() bool {
-	activeFails := st.run.Stage == v1alpha1.StageAfterSwitch && st.result.State == v1alpha1.CheckFailed
-	previousAnswers := st.run.Stage == effect.StagePrevious && st.result.Unreachable == 0
-	return activeFails || previousAnswers
-}
-
 func passedMessage(c v1alpha1.Check) string {
 	switch {
+	case c.ReadinessProbe && c.TCP == nil:
+		return "the kubelet reports that the Pods pass their readiness probe"
 	case c.Prometheus != nil:
 		return "the query result is within the limits"
 	case c.API != nil:

@@ -44,40 +44,27 @@ func (c Counter) Result() Result { return c.state.result }
 // Retarget takes the targets from a newer declaration of the run.
 func (c Counter) Retarget(run Run) { c.state.updateTargets(run) }
 
-// Round asks each target, and reports whether a result changed. Like a Prober, it repeats the checks of the other
-// color before it counts a round that can cause a rollback.
-func (c Counter) Round(ask func(Run, Target) Answer, others []Counter, now time.Time) (changed bool) {
-	return c.runRound(ask, others, now, false)
+// Round asks each target, and reports whether a result changed.
+func (c Counter) Round(ask func(Run, Target) Answer, now time.Time) (changed bool) {
+	return c.runRound(ask, now, false)
 }
 
 // ExtraRound is like Round, but runs only if the last round was a total failure of the active revision.
-func (c Counter) ExtraRound(ask func(Run, Target) Answer, others []Counter, now time.Time) (changed bool) {
-	if !c.state.needsExtraRound(statesOf(others)) {
+func (c Counter) ExtraRound(ask func(Run, Target) Answer, now time.Time) (changed bool) {
+	if !c.state.needsExtraRound() {
 		return false
 	}
-	return c.runRound(ask, others, now, true)
+	return c.runRound(ask, now, true)
 }
 
-func statesOf(counters []Counter) (states []*runState) {
-	for _, counter := range counters {
-		states = append(states, counter.state)
-	}
-	return states
-}
-
-func (c Counter) runRound(ask func(Run, Target) Answer, others []Counter, now time.Time, isExtra bool) (changed bool) {
+func (c Counter) runRound(ask func(Run, Target) Answer, now time.Time, isExtra bool) (changed bool) {
 	run := c.state.run
 	var errs []error
 	for _, t := range run.Targets {
 		errs = append(errs, unlessIgnored(run, ask(run, t).toError(t)))
 	}
 	r := c.state.newRound(run, errs, now, isExtra)
-	for _, other := range others {
-		if c.state.causesRollbackWith(other.state, r) {
-			changed = other.Round(ask, nil, now) || changed
-		}
-	}
-	return c.state.count(r, statesOf(others), now) || changed
+	return c.state.count(r, now)
 }
 
 // AddAnswer counts one reply to a precondition. The zero value stands for a reply that is not clear.

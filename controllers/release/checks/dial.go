@@ -11,6 +11,7 @@ import (
 	"net"
 	"net/http"
 	"strconv"
+	"sync/atomic"
 	"syscall"
 
 	"github.com/countersign/countersign/internal/rollout/world"
@@ -35,6 +36,10 @@ func dialWithReadLimit(ctx context.Context, network, to string) (net.Conn, error
 	return dialAtMost(ctx, network, to, connectionReadLimit)
 }
 
+// connectedKey is the context key of a flag that a successful dial sets. It tells a slow Pod from a lost node, because the kernel accepts
+// connections even if the application hangs.
+type connectedKey struct{}
+
 // dialAtMost opens every connection of a check, so that all of them end after a number of bytes.
 //
 //guard:i18
@@ -42,6 +47,9 @@ func dialAtMost(ctx context.Context, network, to string, limit int64) (net.Conn,
 	conn, err := (&net.Dialer{}).DialContext(ctx, network, to)
 	if err != nil {
 		return nil, err
+	}
+	if connected, isTracked := ctx.Value(connectedKey{}).(*atomic.Bool); isTracked {
+		connected.Store(true)
 	}
 	return &limitedConn{conn, io.LimitedReader{R: conn, N: limit}}, nil
 }
@@ -105,25 +113,25 @@ func describeConnectionError(err error) (string, world.CheckFault) {
 	)
 	switch {
 	case errors.As(err, new(*net.DNSError)):
-		return "has a name that DNS does not resolve", world.NoAnswer
+		return "has a name that DNS does not resolve", world.Unreachable
 	case errors.As(err, &operation) && operation.Op == "proxyconnect":
-		return "is behind a proxy that does not answer", world.NoAnswer
+		return "is behind a proxy that does not answer", world.Unreachable
 	case errors.As(err, &certificate):
 		return "has an invalid certificate: it is expired, not signed by ca, or not for serverName", world.WrongAnswer
 	case errors.As(err, &record), errors.Is(err, http.ErrSchemeMismatch):
 		return "does not speak TLS", world.WrongAnswer
 	case errors.As(err, &operation) && operation.Op == "remote error":
-		return "rejected the TLS handshake", world.NoAnswer
+		return "rejected the TLS handshake", world.Closed
 	case errors.Is(err, syscall.ECONNREFUSED):
 		return "refused the connection", world.Refused
 	case errors.Is(err, syscall.ECONNRESET), errors.Is(err, syscall.EPIPE), errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF):
-		return "closed the connection", world.NoAnswer
+		return "closed the connection", world.Closed
 	case errors.Is(err, syscall.EHOSTUNREACH), errors.Is(err, syscall.ENETUNREACH):
-		return "cannot be reached", world.NoAnswer
+		return "cannot be reached", world.Unreachable
 	case errors.As(err, &timeout) && timeout.Timeout():
 		return "did not answer in time", world.NoAnswer
 	case operation != nil && operation.Op == "dial": // for example, the operator has no free port
-		return "cannot be reached", world.NoAnswer
+		return "cannot be reached", world.Unreachable
 	}
 	return "sent an invalid answer", world.WrongAnswer
 }

@@ -12,13 +12,14 @@ import (
 	"net"
 	"sync/atomic"
 
-	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/internal/rollout/world"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/credentials/insecure"
 	"google.golang.org/grpc/health/grpc_health_v1"
 	"google.golang.org/grpc/status"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/rollout/world"
 )
 
 // answerLimit is the maximum size of a health answer in bytes.
@@ -98,7 +99,7 @@ func (h grpcRequester) errorForCode(t Target, code codes.Code) error {
 	case codes.DeadlineExceeded: // the server knows the deadline, and can report it first
 		return noAnswerError{"Pod " + t.Pod + " did not answer in time", world.NoAnswer}
 	case codes.Unavailable, codes.Internal:
-		return noAnswerError{"Pod " + t.Pod + " closed the connection, or does not speak gRPC", world.NoAnswer}
+		return noAnswerError{"Pod " + t.Pod + " closed the connection, or does not speak gRPC", world.Closed}
 	}
 	return fmt.Errorf("Pod %s answered gRPC code %s%s", t.Pod, code, h.serviceSuffix())
 }

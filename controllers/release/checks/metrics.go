@@ -6,8 +6,9 @@ package checks
 import (
 	"errors"
 
-	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/countersign/countersign/api/v1alpha1"
 )
 
 var (
@@ -52,6 +53,8 @@ func kindOf(c v1alpha1.Check) string {
 		return "grpc"
 	case c.Prometheus != nil:
 		return "prometheus"
+	case c.ReadinessProbe:
+		return "readinessProbe"
 	case c.API != nil:
 		return "api"
 	}

@@ -8,11 +8,10 @@ import (
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/internal/rollout/effect"
 	"github.com/countersign/countersign/internal/rollout/world"
 )
 
-// If all active Pods answer a check wrongly while the previous Pods answer well, each second costs users all their requests. So the
+// If all active Pods answer a check wrongly, each second costs users all their requests. So the
 // check then gets an extra round each second. For example, with a period of 5 seconds and a failureThreshold of 3:
 //
 //	second           0     1     2     3       5     10
@@ -41,7 +40,7 @@ type round struct {
 	err     error
 	began   time.Time
 	isExtra bool
-	// allFail is true if each active Pod of the workload has failed. isOutage is true if that also calls for extra rounds.
+	// allFail is true if each Pod of the workload has failed. isOutage is true if that also calls for extra rounds.
 	allFail, isOutage bool
 	// missesPod is true if a Pod cannot be reached.
 	missesPod bool
@@ -53,8 +52,8 @@ type round struct {
 func (st *runState) newRound(run Run, errs []error, began time.Time, isExtra bool) round {
 	r := round{err: combineResults(run, errs, st.run.Targets), began: began, isExtra: isExtra}
 	r.missesPod = slices.ContainsFunc(errs, isUnreached)
-	asksActivePods := run.Stage == v1alpha1.StageAfterSwitch && !run.Check.IsQuery()
-	r.allFail = asksActivePods && isFailure(r.err) && !slices.ContainsFunc(errs, func(err error) bool { return !isFailure(err) })
+	asksPods := isAfterSwitch(run) && !run.Check.IsQuery()
+	r.allFail = asksPods && isFailure(r.err) && !slices.ContainsFunc(errs, func(err error) bool { return !isFailure(err) })
 
 	wantsPatience := run.Check.PeriodSeconds > defaultPeriodSeconds || run.Check.FailureThreshold > defaultFailureThreshold
 	lacksAnswer := func(err error) bool { return faultOf(err) != world.WrongAnswer }
@@ -62,49 +61,30 @@ func (st *runState) newRound(run Run, errs []error, began time.Time, isExtra boo
 	return r
 }
 
-// needsExtraRound reports whether the last round was a total failure of the active revision alone. Only previous Pods of the
-// same workload can show that. all are the runs of the Release.
+// needsExtraRound reports whether the last round was a total failure, and the check has not failed yet.
 //
 //guard:i11
-func (st *runState) needsExtraRound(all []*runState) bool {
-	previousPasses := false
-	for _, other := range all {
-		if other.run.Stage != effect.StagePrevious {
-			continue
-		}
-		if other.result.State != v1alpha1.CheckPassed {
-			return false
-		}
-		previousPasses = previousPasses || other.run.Workload == st.run.Workload
-	}
-	return previousPasses && !st.outageBegan.IsZero()
-}
+func (st *runState) needsExtraRound() bool { return !st.outageBegan.IsZero() }
 
 //guard:i11
 func (st *runState) exceedsOutageLimit(r round) bool {
 	return r.isOutage && !st.outageBegan.IsZero() && r.began.Sub(st.outageBegan) >= outageLimit
 }
 
-// count adds a round, and reports whether the result has changed. all are the runs of the Release.
+// count adds a round, and reports whether the result has changed.
 //
 //guard:i11
-func (st *runState) count(r round, all []*runState, now time.Time) (changed bool) {
+func (st *runState) count(r round, now time.Time) (changed bool) {
 	before := st.result
 	switch {
-	case st.exceedsOutageLimit(r) && st.needsExtraRound(all):
+	case st.exceedsOutageLimit(r):
 		st.result.Failures = st.failureThreshold()
 		st.addRound(r.err, now)
 	case !r.isExtra || !isFailure(r.err):
 		st.addRound(r.err, now)
 	}
 
-	switch {
-	case !r.missesPod:
-		st.result.UnreachedSince = time.Time{}
-	case st.result.UnreachedSince.IsZero():
-		st.result.UnreachedSince = r.began
-	}
-
+	st.result.MissesPod = r.missesPod
 	hasFailed := st.result.State == v1alpha1.CheckFailed
 	st.result.AllPodsFail = hasFailed && r.allFail
 	switch {

@@ -11,11 +11,12 @@ import (
 	"sync"
 	"time"
 
-	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/internal/rollout/effect"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/util/workqueue"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/rollout/effect"
 )
 
 // Prober is the Runner of the operator. It has one goroutine for each declared check.
@@ -24,8 +25,6 @@ type Prober struct {
 	onChange func(types.NamespacedName)
 	// newQuestion returns the function that sends a request to one Pod.
 	newQuestion func(context.Context, types.NamespacedName, Run) (question, error)
-	// isReachable reports whether packets reach a Pod that has not answered.
-	isReachable func(context.Context, Target) bool
 	// askAPI sends the requests of a precondition.
 	askAPI func(context.Context, Run) apiReply
 	// limiter is for all checks but those of the kind api. These have one limiter for each CheckTemplate, in apiLimiters.
@@ -75,7 +74,6 @@ func NewProber(live client.Reader, namespace string, changed func(types.Namespac
 	return &Prober{
 		onChange:    changed,
 		newQuestion: asker.newQuestion,
-		isReachable: kernelAnswers,
 		askAPI:      asker.askAPI,
 		releases:    map[types.NamespacedName]map[runKey]*runState{},
 	}
@@ -236,42 +234,28 @@ func (p *Prober) repeatRounds(ctx context.Context, release types.NamespacedName,
 	}
 	ticker := time.NewTicker(fromSeconds(max(c.PeriodSeconds, 1)))
 	defer ticker.Stop()
-	for cause := byPeriod; ; {
-		p.runRound(ctx, release, st, cause)
-		cause = byPeriod
+	for isExtra := false; ; {
+		p.runRound(ctx, release, st, isExtra)
+		isExtra = false
 		select {
 		case <-ctx.Done():
 			return
 		case <-ticker.C:
 		case <-st.runNow:
-		case <-p.timerOfExtraRound(release, st):
-			cause = byOutage
+		case <-p.timerOfExtraRound(st):
+			isExtra = true
 		}
 	}
 }
 
-// roundCause says why a round runs.
-type roundCause int
-
-const (
-	byPeriod roundCause = iota
-	byOutage
-	byOtherColor
-)
-
 // timerOfExtraRound is nil if a run needs no extra round.
-func (p *Prober) timerOfExtraRound(release types.NamespacedName, st *runState) <-chan time.Time {
+func (p *Prober) timerOfExtraRound(st *runState) <-chan time.Time {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if !st.needsExtraRound(p.runsOf(release)) {
+	if !st.needsExtraRound() {
 		return nil
 	}
 	return time.After(extraRoundAfter)
-}
-
-// runsOf needs the lock.
-func (p *Prober) runsOf(release types.NamespacedName) []*runState {
-	return slices.Collect(maps.Values(p.releases[release]))
 }
 
 func fromSeconds(n int32) time.Duration { return time.Duration(n) * time.Second }
@@ -287,11 +271,8 @@ func sleepUnlessCanceled(ctx context.Context, d time.Duration) bool {
 
 // runRound sends a request to each target, and counts the result.
 //
-// A fault that hits both colors must never look like a fault of one color. So if the
-// result allows a rollback, runRound repeats the checks of the other color before it counts the result.
-//
 //guard:i11
-func (p *Prober) runRound(ctx context.Context, release types.NamespacedName, st *runState, cause roundCause) {
+func (p *Prober) runRound(ctx context.Context, release types.NamespacedName, st *runState, isExtra bool) {
 	p.mu.Lock()
 	run := st.run
 	p.mu.Unlock()
@@ -304,22 +285,13 @@ func (p *Prober) runRound(ctx context.Context, release types.NamespacedName, st 
 	errs := p.askAll(ctx, release, run)
 	took := time.Since(began)
 
-	p.mu.Lock()
-	r := st.newRound(run, errs, began, cause == byOutage)
-	var others sync.WaitGroup
-	for _, other := range p.releases[release] {
-		if cause != byOtherColor && st.causesRollbackWith(other, r) {
-			others.Go(func() { p.runRound(ctx, release, other, byOtherColor) })
-		}
-	}
-	p.mu.Unlock()
-	others.Wait()
 	if ctx.Err() != nil {
 		return
 	}
 
 	p.mu.Lock()
-	changed := st.count(r, p.runsOf(release), time.Now())
+	r := st.newRound(run, errs, began, isExtra)
+	changed := st.count(r, time.Now())
 	p.mu.Unlock()
 	measureRound(run, r.err, took.Seconds())
 	if changed {
@@ -338,9 +310,6 @@ func (p *Prober) askAll(ctx context.Context, release types.NamespacedName, run R
 		return slices.Repeat([]error{err}, len(targets))
 	}
 	ask = withTimeout(ask, run)
-	if isAfterSwitch(run) && !run.Check.IsQuery() {
-		ask = withNetworkTest(ask, p.isReachable)
-	}
 	ask = p.limiterOf(run).withLimit(ask, release, run)
 	errs := make([]error, len(targets))
 	// Each Pod needs a result even after ctx has ended, because a missing error would count as a success.

@@ -66,6 +66,8 @@ func (o *Observer) readUnlistedServices(ctx context.Context, w *world.World) err
 		owner := svc.Labels[v1alpha1.ReleaseLabel]
 		role := svc.Labels[v1alpha1.RoleLabel]
 		color, _ := selectedColor(rel.Name, svc.Spec.Selector)
+		label := svc.Spec.Selector[v1alpha1.RevisionLabel]
+		mayReachActivePods := label == "" || (rel.Status.Active != nil && label == rel.Status.Active.Label())
 		switch {
 		case owner == rel.Name && role == v1alpha1.RolePreview:
 			previews = append(previews, svc.Name)
@@ -76,12 +78,13 @@ func (o *Observer) readUnlistedServices(ctx context.Context, w *world.World) err
 				return err
 			}
 			w.Services = append(w.Services, removed)
-		case color != "": // orphaned, and maybe taken over by another Release, but it still selects a color
+		case color != "" && mayReachActivePods: // orphaned, and maybe taken over by another Release, but it still selects a color
 			w.OrphanedServices = append(w.OrphanedServices, world.Service{
 				Name:            svc.Name,
 				UID:             string(svc.UID),
 				Exists:          true,
 				Color:           color,
+				Revision:        label,
 				Selector:        svc.Spec.Selector,
 				ResourceVersion: svc.ResourceVersion,
 				Owner:           owner,
@@ -160,7 +163,8 @@ func fillService(svc *world.Service, object *corev1.Service, rel *v1alpha1.Relea
 	svc.Color, svc.Unrouted = selectedColor(rel.Name, svc.Selector)
 	_, operatorLabels := servicespec.Split(svc.Selector)
 	svc.SelectsBothColors = maps.Equal(operatorLabels, world.SelectorOfBoth(rel.Name))
-	if len(operatorLabels) == 2 && operatorLabels[v1alpha1.ReleaseLabel] == rel.Name {
+	svc.Revision = svc.Selector[v1alpha1.RevisionLabel]
+	if svc.Color != "" || (len(operatorLabels) == 2 && operatorLabels[v1alpha1.ReleaseLabel] == rel.Name) {
 		svc.Workload = v1alpha1.SlotOf(v1alpha1.Deployment, operatorLabels).Workload
 	}
 
@@ -234,6 +238,7 @@ func getService(ctx context.Context, reader client.Reader, namespace, name strin
 // Service select no Pods. For a selector without the keys of the operator, it returns neither.
 func selectedColor(release string, selector map[string]string) (color v1alpha1.Color, unrouted bool) {
 	_, operatorLabels := servicespec.Split(selector)
+	delete(operatorLabels, v1alpha1.RevisionLabel)
 	if len(operatorLabels) != 2 || selector[v1alpha1.ReleaseLabel] != release {
 		return "", false
 	}

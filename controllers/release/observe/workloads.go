@@ -157,10 +157,9 @@ func podOf(object *corev1.Pod) world.Pod {
 		Terminating:  object.DeletionTimestamp != nil,
 		Images:       caches.Images(object),
 		Ended:        hasEnded(object),
-		Crash:        caches.Crash(object),
-		EvictionTime: caches.EvictionByOwnFault(object),
+		Faults:       caches.Faults(object),
+		IsRoutable:   object.Labels[v1alpha1.RoutableLabel] != "",
 	}
-	pod.Crashes, pod.RestartTime = caches.Crashes(object)
 	if pod.Terminating {
 		pod.GracePeriod = time.Duration(ptr.Deref(object.DeletionGracePeriodSeconds, 0)) * time.Second
 		pod.DeletionTime = object.DeletionTimestamp.Add(-pod.GracePeriod)
@@ -178,9 +177,8 @@ func podOf(object *corev1.Pod) world.Pod {
 		pod.Unschedulable = caches.Unplaced(object)
 		pod.InitContainer = caches.InitContainer(object)
 		pod.Trouble = caches.Trouble(object)
-		failed, started := caches.Unready(object)
-		pod.Failed = failed
-		if started != nil {
+		pod.PendingProbe = caches.PendingProbe(object)
+		if started := caches.StartTime(object); started != nil {
 			pod.StartTime = started.Time
 		}
 	}

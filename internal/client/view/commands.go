@@ -43,8 +43,7 @@ func (w *World) helpfulVerbs() (verbs []string) {
 	}
 	if active := status.Active; active != nil {
 		mayBeBroken := active.CompletionTime == nil || active.Failed != "" || isUnavailable(status)
-		bothFail := active.FailureTime != nil && status.Previous != nil && status.Previous.Unhealthy != ""
-		if mayBeBroken && !bothFail {
+		if mayBeBroken {
 			verbs = append(verbs, "rollback")
 		}
 	}

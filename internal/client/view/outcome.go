@@ -129,7 +129,7 @@ func describeEvidence(status *v1alpha1.ReleaseStatus) (sentences []string) {
 	if evidence.Check != "" { // otherwise the outcome has this message
 		sentences = append(sentences, before+evidence.Message)
 	}
-	if evidence.Crash != "" {
+	if evidence.Crash != "" && evidence.Crash != evidence.Message {
 		sentences = append(sentences, before+evidence.Crash)
 	}
 	return nonEmpty(append(sentences, WhereLogsAre(status))...)
@@ -192,8 +192,8 @@ func (w *World) describeActiveRevision(versions summary.Versions) Outcome {
 	if len(status.History) > 0 && status.History[0].BreakGlass != nil {
 		outcome.Detail += ", with " + Details(status.History[0])
 	}
-	if active.CompletionTime == nil && status.Previous != nil && !active.Irreversible {
-		outcome.Detail += ". It is rolled back automatically if it fails within " + wording.Seconds(active.ObservationSeconds)
+	if active.AutomaticRollback == v1alpha1.RollbackPossible {
+		outcome.Detail += ". " + summary.DescribeAutomaticRollback(active.ObservationSeconds, active.AfterSwitch)
 	}
 	for _, review := range status.Reviews {
 		if review.Digest == active.Digest {

@@ -364,8 +364,8 @@ func (w *World) rollbackNotes() (notes []string) {
 	if active == nil || status.Previous == nil {
 		return nil
 	}
-	if why := status.Previous.Unhealthy; why != "" && active.FailureTime == nil { // otherwise the outcome says so
-		notes = append(notes, "The operator would not roll back automatically, because the previous revision is not healthy: "+why)
+	if active.AutomaticRollback == v1alpha1.RollbackTargetUnhealthy && active.FailureTime == nil { // otherwise the outcome says so
+		notes = append(notes, "The previous revision fails, which can delay or prevent an automatic rollback. "+status.Previous.Unhealthy)
 	}
 	if request, _ := v1alpha1.ParseRollback(rel.Annotations[v1alpha1.RollbackAnnotation]); request == active.RollbackRequest() {
 		requester := cmp.Or(rel.Annotations[v1alpha1.RollbackAnnotation+v1alpha1.RequesterSuffix], "Somebody")

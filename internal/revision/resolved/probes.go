@@ -5,18 +5,17 @@ package resolved
 
 import (
 	"cmp"
+	"slices"
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/util/intstr"
-	"k8s.io/utils/ptr"
 
 	"github.com/countersign/countersign/api/v1alpha1"
 )
 
-// UseProbes gives each check with readinessProbe the request that follows from its Pods. It takes the first readiness
-// probe that the operator can send, or else a connection to the first TCP port. For a Pod without containers, it
-// removes that request again.
+// UseProbes gives each check with readinessProbe the request that follows from its Pods. With a readiness probe, there is none, because
+// only the kubelet can pass a service mesh. Otherwise, the check connects to the first TCP port, if any.
 func (s Spec) UseProbes(checks *v1alpha1.Checks) {
 	if checks == nil {
 		return
@@ -34,20 +33,14 @@ func useProbe(check *v1alpha1.Check, pod corev1.PodSpec) {
 	check.HTTP = nil
 	check.TCP = nil
 	check.GRPC = nil
-	for _, container := range pod.Containers {
-		switch probe := ptr.Deref(container.ReadinessProbe, corev1.Probe{}); {
-		case probe.HTTPGet != nil && probe.HTTPGet.Host == "":
-			check.HTTP = HTTPProbe(probe.HTTPGet)
-			return
-		case probe.TCPSocket != nil && probe.TCPSocket.Host == "":
-			check.TCP = &v1alpha1.TCPCheck{Port: probe.TCPSocket.Port}
-			return
-		case probe.GRPC != nil:
-			check.GRPC = &v1alpha1.GRPCCheck{Port: intstr.FromInt32(probe.GRPC.Port), Service: ptr.Deref(probe.GRPC.Service, "")}
-			return
-		}
+	if !HasReadinessProbe(pod) {
+		check.TCP = connectToFirstPort(pod)
 	}
-	check.TCP = connectToFirstPort(pod)
+}
+
+// HasReadinessProbe reports whether a regular container has a readiness probe of any kind.
+func HasReadinessProbe(pod corev1.PodSpec) bool {
+	return slices.ContainsFunc(pod.Containers, func(c corev1.Container) bool { return c.ReadinessProbe != nil })
 }
 
 // connectToFirstPort returns nil if no container declares a TCP port.

@@ -109,9 +109,9 @@ func durationProblems(field string, c v1alpha1.Check, deadline int32) []string {
 func checkProblems(field string, c v1alpha1.Check, pod corev1.PodSpec) []string {
 	problems := portProblems(field, c, pod)
 	port, _ := c.Port()
-	if c.ReadinessProbe && port == nil && len(pod.Containers) > 0 {
+	if c.ReadinessProbe && port == nil && len(pod.Containers) > 0 && !resolved.HasReadinessProbe(pod) {
 		problems = append(problems, field+" uses the readiness probe of the Pods, "+
-			"but no container has one with a port, or declares a TCP port; add one of these")
+			"but no container has one, or declares a TCP port; add one of these")
 	}
 	if c.HTTP != nil && c.HTTP.BodyMatches != "" {
 		if _, err := CompileExpression(c.HTTP.BodyMatches); err != nil {

@@ -301,11 +301,8 @@ func (c *State) WaitForIdleColor() *effect.Wait {
 // WaitForRedeployment says what a rollback waits for while the operator deploys the previous revision to the idle color again.
 func (c *State) WaitForRedeployment() *effect.Wait {
 	idle := c.IdleColor()
-	environment := c.in.Environment(idle)
-	if environment.All(func(d *world.Instance) bool { return d.Total == d.Updated }) {
-		if wait := effect.WaitForOutdatedPod(environment); wait != nil {
-			return wait
-		}
+	if pod := c.in.Environment(idle).Lookalike(); pod != nil {
+		return effect.WaitFor("Pod %s to end", pod.Name)
 	}
 
 	alternative := ""

@@ -205,13 +205,13 @@ func (c *State) renumberIfRestoreFailed(environment world.Environment, wasRestor
 	return true
 }
 
-// An orphaned Service selects a color, although the Release does not own it. It would send traffic to the next candidate
+// A Service that version 0.3.0 has orphaned selects a color without a revision. It would send traffic to the next candidate
 // in that color. So narrowOrphanedServices adds the revision that runs there now to its selector.
 func (c *State) narrowOrphanedServices(color v1alpha1.Color) {
 	revisionHash := revisionWithTraffic(c.in.Environment(color).Pods())
 	for i := range c.in.OrphanedServices {
 		svc := &c.in.OrphanedServices[i]
-		if svc.Color != color {
+		if svc.Color != color || svc.Revision != "" {
 			continue
 		}
 		narrow := effect.NarrowSelector{Seen: svc.Seen(), Color: color, RevisionHash: revisionHash}

@@ -72,7 +72,7 @@ func (c *State) testTargetPort(deployment *world.Instance, service string, port 
 
 	// A NetworkPolicy may keep the operator away from the port, so only a refusal counts. But if the template
 	// declares only other ports, the Pods have to answer.
-	ignoredFaults := world.WrongAnswer | world.NoAnswer
+	ignoredFaults := world.WrongAnswer | world.Silence
 	hint := ""
 	declaresAnyPort := checklist.HasPort(pod, func(corev1.ContainerPort) bool { return true })
 	if declaresAnyPort && !checklist.Declares(pod, number) {
@@ -109,7 +109,7 @@ func (c *State) tryToConnect(deployment *world.Instance, check v1alpha1.Check, i
 func (c *State) reportUnreachableChecks() {
 	for _, run := range c.out.CheckRuns {
 		result := run.Result(c.in)
-		needsAnswer := run.IgnoredFaults&world.NoAnswer == 0
+		needsAnswer := run.IgnoredFaults&world.Silence == 0
 		if result.Unreachable == 0 || !needsAnswer {
 			continue
 		}

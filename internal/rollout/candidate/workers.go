@@ -6,13 +6,13 @@ package candidate
 import (
 	"cmp"
 	"slices"
-	"time"
 
 	"k8s.io/apimachinery/pkg/util/sets"
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/internal/revision/resolved"
 	"github.com/countersign/countersign/internal/rollout/effect"
+	"github.com/countersign/countersign/internal/rollout/health"
 	"github.com/countersign/countersign/internal/rollout/inplace"
 	"github.com/countersign/countersign/internal/rollout/internal/text"
 	"github.com/countersign/countersign/internal/rollout/world"
@@ -147,16 +147,20 @@ func (c *State) deploymentOfWorker(name string) *world.Instance {
 	return c.in.Instance(v1alpha1.Slot{Kind: v1alpha1.Deployment, Workload: name})
 }
 
-func (c *State) healthOfWorker(name string) world.Health {
-	return c.in.HealthOf(c.deploymentOfWorker(name), c.in.Spec.Written.ProgressDeadlineSeconds, time.Time{})
-}
+// A new worker may crash until the Pods that it calls are ready, so only its third exit halts the candidate.
+const exitsBeforeHalt = 3
 
 func (c *State) haltIfWorkerFails(name string) {
-	health := c.healthOfWorker(name)
-	c.out.WakeBy(health.ValidUntil)
-	if health.CrashLoops || health.StartTimedOut {
+	worker := c.deploymentOfWorker(name)
+	limits := health.Limits{SwitchTime: c.Status.TestTime.Time, ProgressDeadlineSeconds: c.in.Spec.Written.ProgressDeadlineSeconds}
+	pods := health.AssessPods(c.in, health.Workload{Instance: worker, HasService: true}, limits)
+	c.out.WakeBy(pods.ValidUntil)
+	mayRecover := len(worker.CurrentPods()) == 0 || slices.ContainsFunc(worker.CurrentPods(), func(pod world.Pod) bool {
+		return len(pod.Faults) > 0 && pod.Faults[0].Exits < exitsBeforeHalt
+	})
+	if len(pods.Failures) > 0 && !mayRecover {
 		problem := "The new worker " + name + " does not become ready"
-		c.haltCandidate(v1alpha1.ReasonProgressDeadlineExceeded, text.Sentences(problem, text.Clip(health.Trouble, 384), c.howToRetry()))
+		c.haltCandidate(v1alpha1.ReasonProgressDeadlineExceeded, text.Sentences(problem, pods.Failures[0].Cause, c.howToRetry()))
 	}
 }
 
@@ -170,7 +174,7 @@ func (c *State) WaitForNewWorkers() *effect.Wait {
 			continue
 		}
 		wait := effect.NewWait(v1alpha1.ObstaclePods, "the Pods of worker %s", worker.Name).By(v1alpha1.ActorOperator)
-		if trouble := c.healthOfWorker(worker.Name).Trouble; trouble != "" {
+		if trouble := c.deploymentOfWorker(worker.Name).DescribeTrouble(); trouble != "" {
 			return wait.UnlessTroubled(": " + text.Clip(trouble, 384))
 		}
 		return wait

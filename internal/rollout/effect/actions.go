@@ -153,6 +153,8 @@ type RoutePreview struct {
 type ShiftTraffic struct {
 	Epoch int64
 	To    v1alpha1.Color
+	// Revision is the v1alpha1.RevisionLabel that the Services of blue/green workloads select.
+	Revision string
 	// Overlap makes Services that select the other color select both.
 	Overlap bool
 	// Urgent is true for a rollback that must not wait for the webhook.

@@ -32,8 +32,6 @@ type CheckRun struct {
 	// 0 after the switch.
 	Attempt int32
 	Check   v1alpha1.Check
-	// Workload is the workload whose Pods the check tests.
-	Workload string
 	// Targets must all answer. A run without targets neither passes nor fails.
 	Targets []world.CheckTarget
 	// Subject has the values of the placeholders, if the check is of the kind api.
@@ -60,7 +58,6 @@ func (o *Output) DeclareChecks(
 		}
 		run := CheckRun{Stage: stage, Digest: digest, Attempt: attempt, Check: check}
 		tested := world.TestedBy(check, instances)
-		run.Workload = tested.Slot.Workload
 		run.Targets = checklist.Targets(check, tested, atLeast(tested.Slot.Workload))
 		if i := slices.IndexFunc(results, func(r v1alpha1.CheckStatus) bool { return r.Name == check.Name && r.Digest == digest }); i >= 0 {
 			run.Failures = results[i].Failures

@@ -254,7 +254,7 @@ func EventExplanations() []Explanation {
 		{
 			Reason: EventPreviousUnhealthy,
 			Means: "The previous revision fails its checks or lacks Pods. " +
-				"Until it recovers, the operator does not roll back to it automatically. " +
+				"That can delay or prevent an automatic rollback. " +
 				"If it has failed since the switch, the operator restarts its Pods once.",
 			Next: "Look at its Pods. If both revisions fail, look at what they depend on. " + seeDetails,
 		},

@@ -87,3 +87,6 @@ type TerminatePod struct {
 	// Services are those of the Release. None may have a larger epoch than the status.
 	Services []string
 }
+
+// UnroutePod removes the routing labels of a terminating Pod, which keeps its grace period.
+type UnroutePod struct{ Name, UID string }

@@ -56,6 +56,10 @@ func (a ShiftTraffic) Why() string {
 
 // Workloads.
 
+func (UnroutePod) Why() string {
+	return "the next switch must not select this Pod of an earlier revision"
+}
+
 func (TerminatePod) Why() string { return "the content of this Pod is neither promoted nor approved" }
 
 func (Restart) Why() string { return "the Pods of this Deployment need a restart" }

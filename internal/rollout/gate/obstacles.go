@@ -199,6 +199,8 @@ func (g *State) waitForRouting() *effect.Wait {
 		waitForCopy := effect.WaitFor("the Pods of %s, the copy of Deployment %s for a rollback",
 			otherColor, cmp.Or(g.serving.Adopted, &v1alpha1.AdoptedStatus{}).Name)
 		return cmp.Or(effect.WaitForOutdatedPod(g.in.Environment(otherColor)), waitForCopy)
+	case g.in.NextSwitchMayOverlap() && cmp.Or(g.in.OutdatedPodInOverlap(), &world.Pod{}).Terminating:
+		return effect.WaitFor("Pod %s to lose its routing labels", g.in.OutdatedPodInOverlap().Name).Briefly()
 	case !g.traffic.OwnsServices():
 		return effect.WaitFor("the operator to take ownership of the Services and their EndpointSlices "+
 			"(delete any EndpointSlice that does not get the label %s)", v1alpha1.ReleaseLabel).Briefly()

@@ -1,113 +1,127 @@
 // Copyright The Countersign Authors.
 // SPDX-License-Identifier: Apache-2.0
 
-// Package health decides whether the Pods of a workload fail the active revision. The rules are the same for every strategy:
+// Package health is the rollback policy. It is pure, and treats both revisions and all workloads alike:
 //
-//	the Pods                                                    the revision fails
-//	one is at fault, and a Service has no ready Pod             immediately
-//	one is in a crash loop, or misses the progress deadline     immediately
-//	one is at fault                                             after readinessGraceSeconds
-//	none is ready                                               after progressDeadlineSeconds
+//	previous := health.Assess(in, previousRevision, activeRevision)
+//	active := health.Assess(in, activeRevision, previousRevision)
+//	status.Health = health.TrackPrevious(in, status.Health, previous)
+//	verdict := health.Decide(in, status, active, previous)
 //
-// A Pod is at fault if it crashes, exceeds a limit or fails a probe. Drains, scaling and lost nodes are not its fault. A workload
-// that serves no traffic may crash once, and may wait for capacity.
+// Assess applies the rules a to d of docs/rollbacks.md, and Decide the rules e to g. Stage serving carries out the verdict, by rule h.
 package health
 
 import (
-	"fmt"
+	"cmp"
 	"slices"
 	"time"
-
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/internal/deadlines"
 	"github.com/countersign/countersign/internal/rollout/world"
-	"github.com/countersign/countersign/internal/text/wording"
 )
 
-// Subject is a workload of the active revision.
-type Subject struct {
-	*world.Instance
-	// AwaitsContent is true until an in-place update has written the active revision. Its Pods then say nothing about that revision.
-	AwaitsContent bool
-	// UnreadySince is that of the last Verdict, or nil.
-	UnreadySince *metav1.Time
+// Revision is the active or the previous revision. The zero value stands for none.
+type Revision struct {
+	// Workloads are its Deployments that want Pods.
+	Workloads []Workload
+	Checks    []Check
+	// IsStopped is true if it has Deployments, and all are scaled to zero.
+	IsStopped bool
+	Limits
 }
 
-// Verdict is the result of Judge.
-type Verdict struct {
-	// Failure says why the workload fails the revision, or is empty.
-	Failure string
-	// IsOutage is true if that failure leaves a Service without a ready Pod.
-	IsOutage bool
-	// UnreadySince is when the deadlines began, or nil if none is running.
-	UnreadySince *metav1.Time
-	// IsUnsteady is true while a Pod has yet to show that it can run.
-	IsUnsteady bool
-	// ValidUntil is when time alone changes the verdict, or zero.
+// Limits are the times by which Pods are judged.
+type Limits struct {
+	// SwitchTime is when the observation began. Faults that ended earlier do not count.
+	SwitchTime                                     time.Time
+	ProgressDeadlineSeconds, ReadinessGraceSeconds int32
+}
+
+// Assessment is the health of a revision at one moment. It is Failing with any Failures, and otherwise Healthy or Unknown.
+type Assessment struct {
+	Failures []Failure
+	// IsUnknown is true if a part of the revision cannot be judged now. IsStuck is true if time alone will not change that.
+	IsUnknown, IsStuck bool
+	// LacksPods is true if a workload has no ready Pod.
+	LacksPods bool
+	// AwaitsResults is true while a check has neither passed nor failed. AwaitsProbe is the same for the fresh checks.
+	AwaitsResults, AwaitsProbe bool
+	// StartingPod names a Pod that can still miss the progress deadline, or is empty.
+	StartingPod string
+	// Unreachable are the results of the checks that the network may have failed.
+	Unreachable []world.CheckResult
+	// ValidUntil is when time alone changes the assessment, or zero.
 	ValidUntil time.Time
 }
 
-// Judge applies the rules to one workload. Crashes from before the switch do not count.
-//
-//guard:i11
-func Judge(in *world.World, active *v1alpha1.ActiveStatus, subject Subject) Verdict {
-	var pods world.Health
-	if !subject.AwaitsContent {
-		pods = in.HealthOf(subject.Instance, active.ProgressDeadlineSeconds, active.StartTime.Time)
-	}
-	servesTraffic := v1alpha1.ServesTraffic(active.Services, subject.Slot.Workload)
-	needsPods := subject.Slot.Kind == v1alpha1.Deployment && !in.WantsNoPods(subject.Slot.Workload)
-	isDeleted := !subject.Exists && !subject.AwaitsContent
-	isOutage := servesTraffic && needsPods && (isDeleted || !subject.HasServingPod())
-	lacksReadyPod := needsPods && !pods.Ready && !waitsForCapacity(subject.Instance)
-	isAtFault := pods.HasRepeatedFault || pods.CrashLoops || pods.StartTimedOut
-	if servesTraffic && pods.HasPodAtFault {
-		isAtFault = true
-	}
+// IsHealthy reports whether this moment counts as observed time.
+func (a Assessment) IsHealthy() bool { return len(a.Failures) == 0 && !a.IsUnknown }
 
-	verdict := Verdict{IsUnsteady: pods.IsUnsteady(), ValidUntil: pods.ValidUntil}
-	if !isAtFault && !isOutage && !lacksReadyPod && !subject.AwaitsContent {
-		return verdict
-	}
-	verdict.IsUnsteady = true
-	verdict.UnreadySince = subject.UnreadySince
-	if subject.UnreadySince == nil || subject.UnreadySince.Before(&active.StartTime) {
-		verdict.UnreadySince = in.EndOfReading()
-	}
-	limit := active.ProgressDeadlineSeconds
-	deadline := in.DeadlineAfter(verdict.UnreadySince.Time, limit)
-	if isAtFault {
-		limit = active.ReadinessGraceSeconds
-		deadline = verdict.UnreadySince.Add(world.Seconds(limit))
-	}
+// Extent says how much of a workload fails.
+type Extent int
 
-	switch slot := subject.Slot; {
-	case isOutage && (isAtFault || isDeleted || in.HasPassed(deadline)):
-		verdict.Failure = fmt.Sprintf("No Pod of %s is ready", slot)
-		verdict.IsOutage = true
-	case pods.CrashLoops:
-		verdict.Failure = fmt.Sprintf("A Pod of %s is in a crash loop", slot)
-	case pods.StartTimedOut:
-		verdict.Failure = fmt.Sprintf("A Pod of %s did not become ready within %s", slot, wording.Seconds(active.ProgressDeadlineSeconds))
-	case in.HasPassed(deadline):
-		verdict.Failure = fmt.Sprintf("Some Pods of %s were not ready for %s", slot, wording.Seconds(limit))
-	default:
-		verdict.ValidUntil = deadlines.Earliest(verdict.ValidUntil, deadline)
-	}
-	return verdict
+// A query or a Job does not show which Pods fail, so its extent is Unmeasured.
+const (
+	Partial Extent = iota
+	Unmeasured
+	Total
+)
+
+// Failure is a failed check, or the failing Pods of one workload.
+type Failure struct {
+	// Cause is a sentence for the status.
+	Cause string
+	Slot  v1alpha1.Slot
+	// Check is the name of the failed check, or empty.
+	Check  string
+	Extent Extent
+	// IsInBothRevisions is true if a rollback would keep the failing Pods.
+	IsInBothRevisions bool
+	// Time is when the symptom was last produced: now, or when a container exited, or when a Job started.
+	Time time.Time
+	// Lag is how long the symptom can trail its cause, such as three periods of a probe. It includes Range, the range of a query.
+	Lag, Range time.Duration
 }
 
-// waitsForCapacity reports whether new Pods wait for quota, a node or a volume, or for the old Pods to terminate.
+// Assess judges a revision. The checks of the other revision show whether the operator's network works.
 //
 //guard:i11
-func waitsForCapacity(deployment *world.Instance) bool {
-	isNew := func(pod world.Pod) bool {
-		return !pod.Terminating && !pod.Ended && pod.RevisionHash == deployment.RevisionHash
+func Assess(in *world.World, revision, other Revision) Assessment {
+	a := assessor{in: in, Limits: revision.Limits}
+	if revision.IsStopped {
+		a.markStuck()
 	}
-	if slices.ContainsFunc(deployment.Pods, isNew) {
-		return !slices.ContainsFunc(deployment.Pods, func(pod world.Pod) bool { return isNew(pod) && !pod.Unschedulable })
+	for _, workload := range revision.Workloads {
+		a.addWorkload(workload)
 	}
-	return deployment.OverQuota || slices.ContainsFunc(deployment.Pods, func(pod world.Pod) bool { return pod.Terminating })
+	for _, check := range revision.Checks {
+		a.addCheck(check, other.Checks)
+	}
+	slices.SortStableFunc(a.Failures, func(x, y Failure) int { return cmp.Compare(y.Extent, x.Extent) })
+	return a.Assessment
+}
+
+// AssessPods judges one workload without checks.
+func AssessPods(in *world.World, workload Workload, limits Limits) Assessment {
+	return Assess(in, Revision{Workloads: []Workload{workload}, Limits: limits}, Revision{})
+}
+
+type assessor struct {
+	in *world.World
+	Limits
+	Assessment
+}
+
+func (a *assessor) markStuck() {
+	a.IsUnknown = true
+	a.IsStuck = true
+}
+
+// expireAt limits the validity of the assessment, and reports whether that time has passed.
+func (a *assessor) expireAt(deadline time.Time) (hasPassed bool) {
+	if !a.in.HasPassed(deadline) {
+		a.ValidUntil = deadlines.Earliest(a.ValidUntil, deadline)
+	}
+	return a.in.HasPassed(deadline)
 }

@@ -5,7 +5,7 @@ package inplace
 
 import (
 	"cmp"
-	"time"
+	"slices"
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/internal/rollout/health"
@@ -13,74 +13,64 @@ import (
 	"github.com/countersign/countersign/internal/rollout/world"
 )
 
-func (s *State) isObserving() bool { return s.active.CompletionTime == nil }
-
-// reportHealth says what is wrong with a workload, and whether the active revision is the cause.
-//
-// For example, a promotion gives worker mail a new image, and its new Pods crash during the observation. That fails the
-// revision. But the observation only waits if the promotion has not changed mail, or if its Pods crashed before the promotion too.
+// reportHealth says what is wrong with a workload, and records whether it failed before the promotion reached it.
 //
 //guard:i11
 func (s *State) reportHealth(workload *v1alpha1.Workload, object *world.Instance, status *v1alpha1.PartStatus) {
 	slot := object.Slot
-	isWritten := status.Written != "" // the object has the content of the active revision
-	pods := s.in.HealthOf(object, s.active.ProgressDeadlineSeconds, time.Time{})
+	isWritten := status.Written != ""
+	subject := health.Workload{Instance: object, HasService: v1alpha1.ServesTraffic(s.active.Services, workload.Name)}
+	pods := health.AssessPods(s.in, subject, health.Limits{ProgressDeadlineSeconds: s.active.ProgressDeadlineSeconds})
 	s.out.WakeBy(pods.ValidUntil)
+	fails := len(pods.Failures) > 0
+	failsTotally := fails && pods.Failures[0].Extent == health.Total
 
-	// Until the operator has written the new template, the Pods show whether the worker failed before.
 	status.FailedBefore = s.lastStatus(slot).FailedBefore
-	if !isWritten && s.getsNewPods(workload, object) {
-		allPodsKeepFailing := pods.HasRepeatedFault && !pods.Ready
-		status.FailedBefore = pods.CrashLoops || allPodsKeepFailing
+	if object.Digest != s.active.Digest {
+		status.FailedBefore = failsTotally || (fails && isWritten)
 	}
 
-	// Tell people what is wrong.
 	lacksPods := status.AvailableReplicas < status.Replicas
 	switch {
 	case status.Message != "":
-		// An earlier cause is more exact.
+	// An earlier cause is more exact.
 	case !isWritten:
 		status.Message = "the operator writes its " + string(slot.Kind)
-	case pods.CrashLoops:
-		status.Message = cmp.Or(pods.Trouble, "its Pods keep crashing")
-	case pods.IsUnsteady() || lacksPods:
-		status.Message = cmp.Or(pods.Trouble, pods.InitMessage)
+	case fails:
+		status.Message = cmp.Or(object.DescribeTrouble(), pods.Failures[0].Cause)
+	case lacksPods || pods.IsUnknown:
+		status.Message = cmp.Or(object.DescribeTrouble(), object.DescribeStartup())
 	}
-	hasNoReadyPod := status.Replicas > 0 && !object.HasServingPod()
-	if pods.CrashLoops || hasNoReadyPod {
+	if failsTotally || (status.Replicas > 0 && pods.LacksPods) {
 		s.WorkerOutage = cmp.Or(s.WorkerOutage, "Worker "+workload.Name+" has no working Pod"+causeSuffix(status.Message))
 	}
-
-	// The observation waits for a workload that is not available.
-	podsWork := !pods.IsUnsteady() && (pods.Ready || status.Replicas == 0)
-	if status.UpToDate && !lacksPods && podsWork {
-		return
-	}
-	s.WaitingFor = cmp.Or(s.WaitingFor, slot.String()+" to become available"+causeSuffix(status.Message))
-
-	// The workload can fail the revision only if a rollback could help.
-	if !s.isObserving() || status.FailedBefore || !s.rollbackWouldChange(workload) || s.awaitsOldPods(workload) {
-		return
-	}
-	subject := health.Subject{Instance: object, AwaitsContent: !isWritten, UnreadySince: s.lastStatus(slot).UnreadyTime}
-	verdict := health.Judge(s.in, s.active, subject)
-	s.out.WakeBy(verdict.ValidUntil)
-	status.UnreadyTime = verdict.UnreadySince
-	s.MayStillFail = s.MayStillFail || verdict.IsUnsteady
-	if verdict.Failure != "" && s.Failure == "" {
-		s.Failure = verdict.Failure + causeSuffix(status.Message)
-		s.FailedPods = object.Pods
+	if !status.UpToDate || lacksPods || fails {
+		s.WaitingFor = cmp.Or(s.WaitingFor, slot.String()+" to become available"+causeSuffix(status.Message))
 	}
 }
 
-// getsNewPods reports whether a workload is a worker whose Deployment has another Pod template than the active revision.
+// WithUpdateState adds what the in-place update knows about a workload of the active revision.
 //
 //guard:i11
-func (s *State) getsNewPods(workload *v1alpha1.Workload, object *world.Instance) bool {
-	return workload.Kind == v1alpha1.Deployment && ContentHash(s.activeContent, workload) != object.RevisionHash
+func (s *State) WithUpdateState(subject health.Workload) health.Workload {
+	workload := s.activeContent.Workload(subject.Slot.Workload)
+	subject.AwaitsContent = !s.HasActiveContent(subject.Slot)
+	subject.IsExcused = workload == nil || statusOf(s.Status, subject.Slot).FailedBefore || s.awaitsOldPods(workload)
+	subject.IsInBothRevisions = workload != nil && !s.rollbackWouldChange(workload)
+	return subject
 }
 
-// rollbackWouldChange reports whether a rollback would change a workload. Otherwise the rollback could not help.
+// AllHaveActiveContent reports whether the operator has written each in-place workload of the active revision.
+//
+//guard:i3
+func (s *State) AllHaveActiveContent() bool {
+	if s.activeContent == nil {
+		return len(s.Status) == 0
+	}
+	return !slices.ContainsFunc(s.activeContent.InPlace(), func(w v1alpha1.Workload) bool { return !s.HasActiveContent(w.Slot("")) })
+}
+
+// rollbackWouldChange reports whether a rollback would change a workload.
 //
 //guard:i11
 func (s *State) rollbackWouldChange(workload *v1alpha1.Workload) bool {

@@ -12,9 +12,6 @@
 // An old leader could write an outdated template after a switch. So each switch writes its epoch to every workload,
 // and the late write fails, because it tests for the earlier epoch.
 //
-// A failing worker causes a rollback only if the rollback would change that worker. Otherwise, a broken queue
-// would undo each release of the web Pods.
-//
 // Stage serving calls Watch, and scales and restarts these workloads like all others. Stage retention adds the writes.
 package inplace
 
@@ -55,14 +52,8 @@ type State struct {
 	Status []v1alpha1.PartStatus
 	// WorkerReplicas is status.workerReplicas.
 	WorkerReplicas map[string]int32
-	// Failure says why a workload fails the active revision, or is empty.
-	Failure string
-	// FailedPods are the Pods of that workload.
-	FailedPods []world.Pod
-	// WaitingFor says what the observation waits for, after the words "waiting for". It is empty if all workloads are available.
+	// WaitingFor names a workload that is not available, after the words "waiting for". It is empty if all workloads are available.
 	WaitingFor string
-	// MayStillFail is true while a workload that the promotion has changed can still fail the revision.
-	MayStillFail bool
 	// WorkerOutage says which worker does no work, or is empty.
 	WorkerOutage string
 

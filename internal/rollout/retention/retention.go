@@ -14,7 +14,6 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/internal/revision"
@@ -100,6 +99,7 @@ func Plan(in *world.World, services traffic.State, active serving.State, cand ca
 	u.restartIdleColorIfRequested()
 
 	// Delete what no revision needs.
+	u.unrouteDrainingPods()
 	u.deleteOutdatedPods()
 	u.deleteUnusedCopies(&status)
 	u.deleteJobs()
@@ -182,6 +182,11 @@ func (u *State) deleteOutdatedPods() {
 		u.deleteOutdatedPod(deployment)
 	}
 
+	if u.serving.RedeployingPrevious {
+		for _, deployment := range u.in.Environment(u.candidate.IdleColor()) {
+			u.deleteOutdatedPod(deployment)
+		}
+	}
 	if u.serving.Previous != nil || !u.candidate.MayChangeIdleColor() {
 		return
 	}
@@ -189,7 +194,6 @@ func (u *State) deleteOutdatedPods() {
 	u.out.ReplaceLostPods(cand.Color)
 	isUnchanged := u.in.EnvironmentIsUnchanged(v1alpha1.RevisionStatus{Color: cand.Color, TemplateHash: cand.TemplateHash})
 	for _, deployment := range u.in.Environment(cand.Color) {
-		u.removeOverduePods(deployment)
 		// A backup can also have a Pod without its ReplicaSet, for which the candidate would wait forever.
 		if isUnchanged && deployment.OutdatedPod(world.Pod.HasNoOwner) != nil {
 			u.deleteOutdatedPod(deployment)
@@ -197,24 +201,17 @@ func (u *State) deleteOutdatedPods() {
 	}
 }
 
-// nodeReportsWithin is how long after the grace period a working node needs to report the end of a Pod.
-const nodeReportsWithin = 15 * time.Second
-
-// A candidate waits until the earlier Pods of its color have ended. But a Pod on a lost node keeps terminating until somebody deletes
-// that node. removeOverduePods deletes such Pods by force, so that they get no traffic even if the node returns.
-func (u *State) removeOverduePods(deployment *world.Instance) {
-	for _, pod := range deployment.OutdatedPods() {
-		if pod.Ended || pod.GracePeriod == 0 {
-			continue
-		}
-		deadline := pod.DeletionTime.Add(pod.GracePeriod + nodeReportsWithin)
-		u.out.WakeBy(deadline)
-		if u.in.HasPassed(deadline) {
-			u.out.Do(effect.Delete{
-				Ref:     effect.Ref{Kind: effect.Pod, Name: pod.Name, UID: pod.UID},
-				Now:     true,
-				Because: "the candidate waits for this Pod, whose node has not ended it within its grace period",
-			})
+// unrouteDrainingPods handles the two cases in which the revision in a selector does not exclude a terminating Pod: it has the same
+// revision label, or the Services overlap. So no switch waits for a grace period, or for a lost node.
+//
+//guard:i1
+func (u *State) unrouteDrainingPods() {
+	for _, deployment := range slices.Concat(u.in.Environment(v1alpha1.Blue), u.in.Environment(v1alpha1.Green)) {
+		for _, pod := range deployment.OutdatedPods() {
+			mayBeSelected := pod.ContentHash == deployment.RevisionHash || (pod.IsRoutable && u.in.NextSwitchMayOverlap())
+			if pod.Terminating && !pod.Ended && mayBeSelected && deployment.IsManaged() {
+				u.out.Do(effect.UnroutePod{Name: pod.Name, UID: pod.UID})
+			}
 		}
 	}
 }

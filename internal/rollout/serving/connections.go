@@ -5,10 +5,12 @@ package serving
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"time"
 
 	"github.com/countersign/countersign/internal/rollout/effect"
+	"github.com/countersign/countersign/internal/rollout/health"
 	"github.com/countersign/countersign/internal/rollout/internal/text"
 	"github.com/countersign/countersign/internal/rollout/world"
 )
@@ -29,7 +31,7 @@ import (
 //
 // The operator does not start a rolling update for this, because other admission controllers can change a template with each
 // write, and because a rollback could not cancel that update. The creation times of the Pods show how far it got, so the
-// status needs no field.
+// status needs no field. The observation waits for the last of these Pods, so the pauses end when its time is complete.
 
 const (
 	// connectionsMoveAfter leaves the first minute to the new revision. If it fails in that time, open connections never met it.
@@ -38,6 +40,8 @@ const (
 	// ready until it crashes.
 	successorRunsFor = 5 * time.Second
 )
+
+const movesConnections = "clients with open connections to this Pod have to move to the active revision"
 
 // endOfSwitch is when the Services stopped selecting the previous Pods.
 func (s *State) endOfSwitch() time.Time {
@@ -48,17 +52,68 @@ func (s *State) endOfSwitch() time.Time {
 	return s.Active.StartTime.Add(world.Seconds(overlap))
 }
 
-// timeToMoveConnections is when the first Pod may end that had the traffic before the last promotion.
-func (s *State) timeToMoveConnections() time.Time { return s.endOfSwitch().Add(connectionsMoveAfter) }
+// timeToMoveConnections is when the first Pod may terminate that had the traffic before the last promotion.
+func (s *State) timeToMoveConnections() time.Time {
+	switch {
+	case s.Active.Irreversible || s.previousIsBroken():
+		return s.endOfAbortDelay(s.Active.StartTime.Time)
+	case s.observedTimeIsComplete():
+		return s.endOfSwitch()
+	}
+	return s.endOfSwitch().Add(connectionsMoveAfter)
+}
+
+func (s *State) observedTimeIsComplete() bool {
+	return s.Active.ObservedSeconds >= s.Active.ObservationSeconds
+}
+
+// previousIsBroken reports whether the previous revision has failed since its first check. Its clients then need the fix urgently.
+func (s *State) previousIsBroken() bool {
+	since := s.Active.Health.PreviousFailureTime
+	failsSinceSwitch := since != nil && since.Sub(s.Active.StartTime.Time) <= world.Seconds(watchPeriod)
+	return s.Previous != nil && (s.Previous.Failed || failsSinceSwitch)
+}
+
+func (s *State) teamKeepsPreviousPods() bool {
+	content := s.in.ContentOf(&s.Active.RevisionStatus)
+	return content == nil || content.Spec.KeepPreviousPods || s.in.Spec.Written.KeepPreviousPods
+}
+
+// hadTraffic reports whether a previous Pod can still have open connections that nothing has asked to close.
+func (s *State) hadTraffic(pod world.Pod) bool {
+	return !pod.Terminating && !pod.Ended && !pod.CreationTime.After(s.endOfSwitch())
+}
+
+// AwaitsOpenConnections reports whether the operator has yet to terminate previous Pods that had the traffic.
+//
+//guard:i3
+func (s *State) AwaitsOpenConnections() bool {
+	previous := s.Previous
+	if previous == nil || !s.in.EnvironmentIsUnchanged(previous.RevisionStatus) || s.teamKeepsPreviousPods() {
+		return false
+	}
+	return slices.ContainsFunc(s.in.Environment(previous.Color).Pods(), s.hadTraffic)
+}
+
+// retireAfterIrreversibleRevision keeps no standby, because the previous revision may no longer work with the data.
+//
+//guard:i2
+func (s *State) retireAfterIrreversibleRevision() {
+	if due := s.timeToMoveConnections(); !s.in.HasPassed(due) {
+		s.out.WakeBy(due)
+		return
+	}
+	s.out.RecordEvent(effect.EventColorRetired,
+		fmt.Sprintf("The operator scales %s to zero, so that open connections move to the irreversible revision", s.Previous.Color))
+	s.retirePrevious()
+}
 
 // mayMoveConnections reports whether the operator may end such Pods, once timeToMoveConnections has passed.
 //
 //guard:i2
 func (s *State) mayMoveConnections() bool {
 	active := s.Active
-	content := s.in.ContentOf(&active.RevisionStatus)
-	isTurnedOff := content == nil || content.Spec.KeepPreviousPods || s.in.Spec.Written.KeepPreviousPods
-	if isTurnedOff || !s.trafficIsSettled() {
+	if s.teamKeepsPreviousPods() || !s.trafficIsSettled() || s.traffic.IsOverlapping() {
 		return false
 	}
 	activeIsFailing := active.UnreadyTime != nil || active.FailureTime != nil || active.Failed != ""
@@ -72,10 +127,10 @@ func (s *State) mayMoveConnections() bool {
 func (s *State) mayReplacePreviousPods(idleUse effect.IdleColorUse) bool {
 	previous := s.Previous
 	candidateTakesColor := idleUse.Candidate == previous.Color && idleUse.MayChange
-	if s.Active.Irreversible || previous.Failed || candidateTakesColor {
+	if s.Active.Irreversible || candidateTakesColor {
 		return false
 	}
-	activeNeedsRoom := s.Active.Shortage != nil
+	activeNeedsRoom := s.Active.Shortage != nil && !s.observedTimeIsComplete()
 	return !activeNeedsRoom && !s.traffic.CanReach(previous.Color) && s.mayMoveConnections()
 }
 
@@ -92,11 +147,10 @@ func (s *State) replaceNextPreviousPod(deployment *world.Instance, replicas int3
 	var old, successors []world.Pod
 	for _, pod := range deployment.Pods {
 		switch {
-		case pod.Terminating || pod.Ended:
-		case pod.CreationTime.After(s.endOfSwitch()):
-			successors = append(successors, pod)
-		default:
+		case s.hadTraffic(pod):
 			old = append(old, pod)
+		case !pod.Terminating && !pod.Ended:
+			successors = append(successors, pod)
 		}
 	}
 	isScalingDown := deployment.Replicas == replicas && int32(len(old)+len(successors)) > replicas
@@ -104,15 +158,23 @@ func (s *State) replaceNextPreviousPod(deployment *world.Instance, replicas int3
 		return false
 	}
 
-	if problem := s.whySuccessorsFail(deployment, successors); problem != nil {
-		s.out.Report(effect.Warning, problem).Advise("So the operator keeps the previous Pods, and open connections stay with them")
+	problem := s.whySuccessorsFail(deployment, successors)
+	cannotKeepStandby := problem != nil || s.Active.Shortage != nil || slices.ContainsFunc(old, world.Pod.HasFailed)
+	if s.Health.IsHealthy() && (s.previousIsBroken() || (cannotKeepStandby && s.observedTimeIsComplete())) {
+		for _, pod := range old {
+			s.out.Delete(effect.Pod, pod.Name, pod.UID, movesConnections)
+		}
+		return false
+	}
+	if problem != nil {
+		s.out.Report(effect.Warning, problem).Advise("So open connections stay with the previous Pods until the observation period is over")
 		return true
 	}
 	if deployment.Replicas != replicas+1 || !deployment.IsComplete(replicas+1) {
 		return true
 	}
 	for _, pod := range successors {
-		if provenAt := pod.CreationTime.Add(successorRunsFor); !s.in.HasPassed(provenAt) {
+		if provenAt := pod.CreationTime.Add(successorRunsFor); !s.in.HasPassed(provenAt) && !s.observedTimeIsComplete() {
 			s.out.WakeBy(provenAt)
 			return true
 		}
@@ -124,7 +186,7 @@ func (s *State) replaceNextPreviousPod(deployment *world.Instance, replicas int3
 	s.out.Do(effect.Delete{
 		Ref:       effect.Ref{Kind: effect.Pod, Name: old[0].Name, UID: old[0].UID},
 		ByScaling: len(old) == 1, // Kubernetes would replace a deleted Pod before it sees the lower replicas.
-		Because:   "clients with open connections to this Pod have to move to the active revision",
+		Because:   movesConnections,
 	})
 	return len(old) > 1
 }
@@ -135,19 +197,21 @@ func (s *State) replaceNextPreviousPod(deployment *world.Instance, replicas int3
 func (s *State) whySuccessorsFail(deployment *world.Instance, successors []world.Pod) *effect.Wait {
 	onlySuccessors := *deployment
 	onlySuccessors.Pods = successors
-	health := s.in.HealthOf(&onlySuccessors, s.Previous.ProgressDeadlineSeconds, time.Time{})
-	s.out.WakeBy(health.ValidUntil)
-	cause := text.Clip(cmp.Or(health.Trouble, "its new Pod does not stay ready"), 256)
+	limits := health.Limits{SwitchTime: s.Active.StartTime.Time, ProgressDeadlineSeconds: s.Previous.ProgressDeadlineSeconds}
+	pods := health.AssessPods(s.in, health.Workload{Instance: &onlySuccessors, HasService: true}, limits)
+	s.out.WakeBy(pods.ValidUntil)
+	trouble := onlySuccessors.DescribeTrouble()
+	cause := text.Clip(cmp.Or(trouble, "its new Pod does not stay ready"), 256)
 
 	isTerminating := func(pod world.Pod) bool { return pod.Terminating }
-	hasCrashed := func(pod world.Pod) bool { return pod.Crashes > 0 }
-	failsToRun := health.HasPodAtFault || health.StartTimedOut || slices.ContainsFunc(successors, hasCrashed)
+	hasCrashed := func(pod world.Pod) bool { return len(pod.Faults) > 0 }
+	failsToRun := len(pods.Failures) > 0 || slices.ContainsFunc(successors, hasCrashed)
 	switch {
 	case deployment.PodsWithoutCapacity() > 0 && slices.ContainsFunc(deployment.Pods, isTerminating):
 		return nil // the Pod that was deleted last is about to free its room
 	case deployment.PodsWithoutCapacity() > 0:
 		return effect.NewWait("", "There is no room for one more Pod of the previous revision: %s", cause)
-	case failsToRun || health.Trouble != "":
+	case failsToRun || trouble != "":
 		return effect.NewWait("", "The previous revision no longer starts: %s", cause)
 	}
 	return nil

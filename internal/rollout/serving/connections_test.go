@@ -64,7 +64,7 @@ func TestReplacingThePreviousPods(t *testing.T) {
 		{"the Deployment still counts a deleted Pod", All(greenHas("ABCD"), func(p *Case) { p.Green.Pods[0].Terminating, p.Green.Ready = true, 3 }), NoEffect},
 		{"the last old Pod", greenHas("CDEF"), deletes + ", " + shrinks},
 		{"it happens once", greenHas("DEF"), NoEffect},
-		{"the successor has crashed", All(greenHas("ABCD"), successor(func(pod *world.Pod) { pod.Crashes = 1 })),
+		{"the successor has crashed", All(greenHas("ABCD"), successor(func(pod *world.Pod) { pod.Faults = Crashed(1) })),
 			"warn The previous revision no longer starts: its new Pod does not stay ready"},
 		{"it has no room", All(greenHas("ABCd"), successor(func(pod *world.Pod) { pod.Unschedulable, pod.Trouble = true, "no node" })),
 			"warn There is no room for one more Pod of the previous revision: no node"},

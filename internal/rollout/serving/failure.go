@@ -11,85 +11,121 @@ import (
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/internal/rollout/checklist"
 	"github.com/countersign/countersign/internal/rollout/effect"
+	"github.com/countersign/countersign/internal/rollout/health"
 	"github.com/countersign/countersign/internal/rollout/internal/text"
 	"github.com/countersign/countersign/internal/rollout/world"
+	"github.com/countersign/countersign/internal/text/wording"
 )
 
-// failure is why the active revision fails. The zero value means that it does not.
-type failure struct {
-	why string
-	// afterwards replaces why after a rollback, if why would then read like a present outage.
-	afterwards string
-	// check is the name of the check that has failed, or empty.
-	check string
-	// isTotal is true if no Pod of the color gives good answers.
-	isTotal bool
-	// pods are those of the failed workload, or nil if a check has failed.
-	pods []world.Pod
-	// seenByKubernetes is true if Kubernetes reports the failure, and not a check. The failure then does not depend on
-	// the operator's network.
-	seenByKubernetes bool
-}
-
-// minRecoverySeconds is how long the previous revision has at least to become healthy again, before another revision
-// may take its place.
-const minRecoverySeconds = 600
-
-// rollBackIfThatHelps starts a rollback if the previous revision is healthier than the failed one. Otherwise the active
-// revision stays under observation, because it may recover, and so may the previous one. The observation ends without a
-// rollback when a newer revision waits, and the previous one did not recover within the progress deadline.
+// followVerdict acts on a failure of the active revision. Without a rollback, the observation begins again when the revision recovers.
 //
-//guard:i3
-func (s *State) rollBackIfThatHelps(found failure, health previousHealth) {
+//guard:i11
+func (s *State) followVerdict(verdict health.Verdict) {
 	active := s.Active
-	previous := s.Previous
-	if previous != nil && health.isBetterThan(found) && !s.mayStillRecover() {
-		rollback := s.announceRollback(previous.RevisionStatus, cmp.Or(found.afterwards, found.why), "")
-		if found.pods != nil {
-			rollback.Evidence = collectEvidence(rollback.Message, found.pods)
+	cause := verdict.Failure.Cause
+	if verdict.Action == health.AwaitProbe {
+		if len(s.failuresOfStoppedWorkloads()) > 0 {
+			s.pendingRollback = &active.Stopped.Evidence
 		}
-		rollback.Evidence.Check = found.check
-		rollback.Evidence.AllPodsFailed = found.isTotal
+		s.addObservedTime()
+		return
+	}
+	s.resetObservedTime()
+	if target := s.RollbackTarget(); verdict.Action == health.RollBack && target != nil {
+		evidence := s.evidenceOf(verdict)
+		rollback := s.announceRollback(*target, evidence.Message, "")
+		rollback.Evidence = evidence
 		rollback.NewPods = active.IdleColor != ""
 		s.requestSwitch(rollback)
 		return
 	}
-	if active.FailureTime == nil {
-		active.FailureTime = s.in.TimestampPtr()
+
+	active.FailureTime = cmp.Or(active.FailureTime, s.in.TimestampPtr())
+	switch {
+	case verdict.Action == health.KeepIrreversible:
+		s.handleIrreversibleFailure(cause)
+	case verdict.Action == health.AwaitRecovery:
+		s.out.Alarm(v1alpha1.ReasonRollbackImpossible, "%s", cause).
+			Advise("The previous revision is or was affected too, so the cause may be shared. The operator waits for up to %s, "+
+				"and rolls back unless the active revision recovers. To roll back now: %s",
+				wording.Seconds(int32((health.SharedFailureLimit+verdict.Failure.Range)/time.Second)), s.rollbackCommand())
+	case s.Previous == nil:
+		s.handleFailureWithoutPrevious(cause)
+	default:
+		s.awaitPrevious(verdict)
 	}
-	if previous == nil {
-		s.handleFailureWithoutPrevious(found.why)
-		return
-	}
-	if s.mayStillRecover() && (health.problem == "" || health.isBetterThan(found)) {
-		s.out.Alarm(v1alpha1.ReasonRollbackImpossible, "%s", found.why).
-			Advise("The previous revision failed too, and has just recovered. The operator rolls back unless the active revision "+
-				"recovers with its next probes or restarts. To roll back now: %s", s.rollbackCommand())
+}
+
+// awaitPrevious waits until the previous revision can take a rollback. After the progress deadline, a newer revision may take its
+// place, because that may be the fix.
+//
+//guard:i3
+func (s *State) awaitPrevious(verdict health.Verdict) {
+	previous := s.Previous
+	isUnchanged := s.in.EnvironmentIsUnchanged(previous.RevisionStatus)
+	mayRecover := isUnchanged && !s.in.HasPassed(s.deadlineOfPrevious())
+	if mayRecover {
+		s.out.ReplaceLostPods(previous.Color)
+		s.out.WakeBy(s.deadlineOfPrevious())
+	} else if s.Active.RevisionHash != s.in.RevisionHash {
+		s.Active.Failed = text.Clip(verdict.Failure.Cause, 1024)
+		s.endObservation()
 		return
 	}
 
-	deadline := s.deadlineOfPrevious()
-	previousMayRecover := s.in.EnvironmentIsUnchanged(previous.RevisionStatus) && !s.in.HasPassed(deadline)
-	if previousMayRecover {
-		s.out.ReplaceLostPods(previous.Color)
-		s.out.WakeBy(deadline)
-	}
-	newerRevisionWaits := active.RevisionHash != s.in.RevisionHash
+	alarm := s.out.Alarm(v1alpha1.ReasonRollbackImpossible, "%s", verdict.Failure.Cause)
 	switch {
-	case newerRevisionWaits && !previousMayRecover:
-		active.Failed = text.Clip(found.why, 1024)
-		s.endObservation()
-	case health.problem != "":
-		s.out.Alarm(v1alpha1.ReasonRollbackImpossible, "%s", found.why).
-			Advise("A rollback would not help, because the previous revision in %s %s. "+
-				"The operator rolls back as soon as that changes. Check its Pods: %s",
-				previous.Color, health.problem, s.in.PodsCommand(previous.Color))
+	case !isUnchanged:
+		alarm.Advise("The Deployment of the previous revision was modified or deleted. To deploy it again: %s", s.rollbackCommand())
+	case verdict.Action == health.KeepBetter:
+		alarm.Advise("The operator does not roll back while the previous revision is worse").
+			Advise("%s", previous.Unhealthy).
+			Advise("To roll back anyway: %s", s.rollbackCommand())
+	default:
+		s.pendingRollback = new(s.evidenceOf(verdict))
+		alarm.Advise("The rollback waits, because the previous revision %s. Check its Pods: %s",
+			whyNotReady(s.in, &previous.RevisionStatus), s.in.PodsCommand(previous.Color))
+	}
+}
+
+// evidenceOf describes the failure behind an automatic rollback.
+func (s *State) evidenceOf(verdict health.Verdict) v1alpha1.RollbackEvidence {
+	if len(s.failuresOfStoppedWorkloads()) > 0 {
+		return s.Active.Stopped.Evidence
+	}
+	failure := verdict.Failure
+	message := failure.Cause
+	if verdict.CauseIsUncertain {
+		message += ". The cause is uncertain, because the previous revision was affected too"
+	}
+	evidence := collectEvidence(message, s.in.Instance(failure.Slot).Pods)
+	evidence.Check = failure.Check
+	evidence.AllPodsFailed = failure.Extent == health.Total && failure.Slot.Color != ""
+	return evidence
+}
+
+// reportAutomaticRollback sets status.active.automaticRollback, which the clients only display.
+func (s *State) reportAutomaticRollback() {
+	active := s.Active
+	hasTarget := s.Previous != nil && s.in.EnvironmentIsUnchanged(s.Previous.RevisionStatus)
+	switch {
+	case active == nil:
+	case !s.IsObserving():
+		active.AutomaticRollback = ""
+	case active.Irreversible:
+		active.AutomaticRollback = v1alpha1.RollbackIrreversible
+	case !hasTarget && !s.canReclaimIdleColor():
+		active.AutomaticRollback = v1alpha1.RollbackNoTarget
+	case active.Health.PreviousFailureTime != nil:
+		active.AutomaticRollback = v1alpha1.RollbackTargetUnhealthy
+	default:
+		active.AutomaticRollback = v1alpha1.RollbackPossible
 	}
 }
 
 // deadlineOfPrevious is until when the previous revision may become better than the failing one, before a newer revision takes its place.
 func (s *State) deadlineOfPrevious() time.Time {
-	return s.Active.FailureTime.Add(world.Seconds(max(s.Active.ProgressDeadlineSeconds, minRecoverySeconds)))
+	return s.Active.FailureTime.Add(health.SharedFailureLimit + world.Seconds(s.Active.ProgressDeadlineSeconds))
 }
 
 // reportFailureWithoutPrevious reports the failure of a first revision, or of the target of a rollback.
@@ -114,9 +150,6 @@ func (s *State) reportFailureWithoutPrevious(why string) {
 //guard:i11
 func (s *State) handleIrreversibleFailure(why string) {
 	active := s.Active
-	if active.FailureTime == nil {
-		active.FailureTime = s.in.TimestampPtr()
-	}
 	candidate := s.in.Release.Status.Candidate
 	rollsForward := candidate != nil && candidate.StartTime.After(active.FailureTime.Time)
 	if rollsForward {
@@ -131,7 +164,7 @@ func (s *State) handleIrreversibleFailure(why string) {
 // reportIrreversibleFailure reports a failure for which the operator would roll back, if the revision were not irreversible.
 func (s *State) reportIrreversibleFailure(why string) {
 	alarm := s.out.Alarm(v1alpha1.ReasonIrreversible, "%s", why)
-	if s.Previous == nil {
+	if s.Previous == nil && s.Active.Retired == nil {
 		alarm.Advise("There is no previous revision for a rollback. Apply a fixed template")
 		return
 	}

@@ -70,7 +70,7 @@ func (s *State) handleFailureWithoutPrevious(why string) {
 		s.Active.IdleColor = v1alpha1.IdleColorReclaimed
 		s.out.WakeBy(s.deadlineOfPrevious())
 		s.out.Alarm(v1alpha1.ReasonRollbackImpossible, "%s", why).
-			Advise("The operator starts the previous revision, and rolls back as soon as that is healthier. A candidate keeps its votes")
+			Advise("The operator starts the previous revision, and rolls back as soon as that is ready. A candidate keeps its votes")
 	}
 }
 
@@ -84,7 +84,7 @@ func (s *State) canReclaimIdleColor() bool {
 	return s.in.ContentOf(target) != nil && !lacksCopy && s.in.Environment(s.Active.Color.Other()).Foreign() == nil
 }
 
-// reclaimIdleColor deploys the replaced revision. When the Pods of the candidate are gone, that revision is the previous one again, and
+// reclaimIdleColor deploys the replaced revision. Once the candidate has made room, that revision is the previous one again, and
 // the observation compares both as usual.
 //
 //guard:i1
@@ -95,8 +95,9 @@ func (s *State) reclaimIdleColor(target v1alpha1.RevisionStatus) {
 		return
 	}
 	idle := s.in.Environment(target.Color)
-	hasOutdatedPods := s.endOutdatedPods(idle, world.Uniform(0))
-	if !hasOutdatedPods && idle.IsComplete(world.Uniform(0)) {
+	s.freeCapacityForRollback(idle)
+	hasRoom := idle.HasReadyPods() || idle.Sum((*world.Instance).PodsWithoutCapacity) == 0
+	if hasRoom && idle.IsComplete(world.Uniform(0)) {
 		s.Previous = &v1alpha1.PreviousStatus{RevisionStatus: target}
 		s.Active.Retired = nil
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/internal/rollout/checklist"
 	"github.com/countersign/countersign/internal/rollout/effect"
+	"github.com/countersign/countersign/internal/rollout/health"
 	"github.com/countersign/countersign/internal/rollout/internal/text"
 	"github.com/countersign/countersign/internal/rollout/jobrun"
 	"github.com/countersign/countersign/internal/rollout/world"
@@ -61,38 +62,70 @@ func (s *State) JobCheckInState(state v1alpha1.CheckState) string {
 	return ""
 }
 
-// runJobChecks starts and follows the checks that are Jobs. A fault of both revisions, such as a broken database, can fail
-// a Job. So the operator repeats such a Job once the previous revision has recovered. It also repeats a Job that
-// a lost node has failed.
+// runJobChecks starts and follows the checks that are Jobs. A Job runs only once, so the operator repeats it if its failure may have
+// another cause than the revision. others are the remaining checks of the active revision.
 //
 //guard:i11
-func (s *State) runJobChecks(previous previousHealth) {
+func (s *State) runJobChecks(others []health.Check) (checks []health.Check) {
 	for _, check := range s.Active.AfterSwitch {
 		result := s.Checks.Find(s.Active.Digest, check.Name)
-		if check.Job == nil || result == nil || result.State == v1alpha1.CheckPassed {
+		if check.Job == nil || result == nil || result.State == v1alpha1.CheckPassed || s.in.IsScaledToZero() {
 			continue
 		}
-		if result.Job != nil && previous.problem != "" {
-			result.Job.PreviousUnhealthy = true
-		}
-		previousWasUnhealthy := result.Job != nil && result.Job.PreviousUnhealthy
-		previousHasRecovered := previousWasUnhealthy && previous.problem == "" && !previous.awaitsResults
-
+		tested := s.deploymentToTest(check)
+		missesPod, round := reachabilityOf(tested, others)
 		plan := s.planJob(check)
+		if missesPod {
+			plan.WaitingFor = "The Job starts when the operator can reach all Pods to test"
+		}
 		if result.State != v1alpha1.CheckFailed {
 			s.out.RunCheck(plan, result) // can change the state to Failed
 		}
+		record := s.Active.Health
 		switch {
 		case result.State != v1alpha1.CheckFailed:
-		case previousHasRecovered:
+		case record.PreviousRecoveryTime != nil && record.PreviousRecoveryTime.After(startOfJob(s.in, result)):
 			s.out.RepeatCheck(plan, result, "failed while the previous revision was unhealthy too")
-		case s.testedPodOnLostNode(check, result):
-			s.out.RepeatCheck(plan, result, "failed while a tested Pod lost its node")
+		case missesPod || s.testedPodOnLostNode(check, result):
+			s.out.RepeatCheck(plan, result, "failed while a tested Pod was unreachable")
 		}
 		result.Message = text.Clip(result.Message, 512)
 		result.Time = s.in.Timestamp()
 		s.Checks.Set(*result)
+
+		outcome := world.CheckResult{Name: result.Name, State: result.State, Message: result.Message, At: startOfJob(s.in, result)}
+		confirmedAt := s.Checks.Find(result.Digest, result.Name).Time.Add(round)
+		if result.State == v1alpha1.CheckFailed && !s.in.HasPassed(confirmedAt) {
+			s.out.WakeBy(confirmedAt)
+			outcome.State = v1alpha1.CheckRunning
+			check.Job = nil // Like a check below its threshold, it pauses the observation.
+		}
+		checks = append(checks, health.Check{Spec: check, Result: outcome, Tested: tested})
 	}
+	return checks
+}
+
+// reachabilityOf reports whether a check cannot reach a Pod of a Deployment, and how long the checks need to notice that.
+//
+//guard:i11
+func reachabilityOf(deployment *world.Instance, checks []health.Check) (missesPod bool, round time.Duration) {
+	for _, check := range checks {
+		if port, _ := check.Spec.Port(); port != nil && check.Tested.Slot == deployment.Slot {
+			missesPod = missesPod || check.Result.MissesPod
+			round = max(round, world.Seconds(min(check.Spec.PeriodSeconds, watchPeriod)+check.Spec.TimeoutSeconds+1))
+		}
+	}
+	return missesPod, round
+}
+
+// startOfJob returns when the Job of a check was created, or else when its result last changed.
+func startOfJob(in *world.World, result *v1alpha1.CheckStatus) time.Time {
+	if result.Job != nil {
+		if job := in.JobOf(world.Task{Check: result.Name, Digest: result.Digest}, *result.Job); job != nil {
+			return job.CreationTime
+		}
+	}
+	return result.Time.Time
 }
 
 // planJob describes the Job of a check. The Job starts only when the Services send all new connections to the active revision.
@@ -137,58 +170,6 @@ func (s *State) planJob(check v1alpha1.Check) effect.JobPlan {
 func (s *State) servesOldContent(part v1alpha1.PartStatus) bool {
 	hasService := v1alpha1.ServesTraffic(s.Active.Services, part.Name)
 	return hasService && (!part.UpToDate || part.AvailableReplicas < min(1, part.Replicas))
-}
-
-// awaitsFreshResultsOfPrevious reports whether a Job has just failed, and the checks of the previous revision have yet to
-// run again. A fault that hits both revisions would otherwise look like a fault of the active one.
-//
-//guard:i11
-func (s *State) awaitsFreshResultsOfPrevious() (waits bool) {
-	failed := s.Checks.First(s.Active.Digest, v1alpha1.CheckFailed)
-	if failed == nil || failed.Job == nil {
-		return false
-	}
-	for _, run := range s.out.CheckRuns {
-		// The status has whole seconds, so the time of the failure can be a second early.
-		freshAt := failed.Time.Add(world.Seconds(run.Check.PeriodSeconds + run.Check.TimeoutSeconds + 1))
-		if run.Stage == effect.StagePrevious && !s.in.HasPassed(freshAt) {
-			s.out.WakeBy(freshAt)
-			waits = true
-		}
-	}
-	return waits
-}
-
-// nodeIsMissedWithin is how long Kubernetes takes to notice a lost node. The default of --node-monitor-grace-period is 50 seconds.
-const nodeIsMissedWithin = time.Minute
-
-// awaitsStateOfNode reports whether a Job has just failed, while another check cannot reach an active Pod. Kubernetes will soon
-// say whether that Pod has lost its node. If any check counts a failure of a Pod, the operator does not wait.
-//
-//guard:i11
-func (s *State) awaitsStateOfNode() bool {
-	failed := s.jobResults().First(s.Active.Digest, v1alpha1.CheckFailed)
-	if failed == nil {
-		return false
-	}
-	podIsOutOfReach := false
-	for _, run := range s.out.CheckRuns {
-		if run.Stage != v1alpha1.StageAfterSwitch {
-			continue
-		}
-		result := run.Result(s.in)
-		if result.Failures > 0 {
-			return false
-		}
-		hasUncountedFailure := result.Pod != "" && !s.in.CheckedPodWasStopped(result)
-		podIsOutOfReach = podIsOutOfReach || hasUncountedFailure
-	}
-	deadline := failed.Time.Add(nodeIsMissedWithin)
-	if !podIsOutOfReach || s.in.HasPassed(deadline) {
-		return false
-	}
-	s.out.WakeBy(deadline)
-	return true
 }
 
 // testedPodOnLostNode reports whether a Pod that the Job of a check has tested is on a lost node.

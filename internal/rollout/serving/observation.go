@@ -4,7 +4,6 @@
 package serving
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -13,7 +12,6 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/internal/deadlines"
-	"github.com/countersign/countersign/internal/rollout/checklist"
 	"github.com/countersign/countersign/internal/rollout/effect"
 	"github.com/countersign/countersign/internal/rollout/health"
 	"github.com/countersign/countersign/internal/rollout/world"
@@ -51,7 +49,7 @@ import (
 //	14:20  A checkpoint is due.                                300              14:20
 //	19:20  The end.                                            600              19:20
 //
-// failure.go decides about that rollback, and previous.go says whether the previous revision is healthy.
+// Package health decides about that rollback.
 //
 // This code has no clock and no timer, and sends no request. It uses these means instead:
 //
@@ -83,40 +81,113 @@ func (s *State) observeActiveRevision() {
 		return
 	}
 
-	// Run the checks of both revisions. DeclareChecks is first, because each later call looks for the checks in
-	// s.out.CheckRuns. That includes pauseObservation, which counts the time since the last checkpoint.
-	const (
-		attempt      = 0 // only the checks of a candidate can be repeated
-		minReadyPods = 1
-	)
+	verdict := s.judgeRevisions()
 	active := s.Active
-	for _, check := range active.AfterSwitch {
-		tested := s.deploymentToTest(check)
-		isTurnedOff := tested.Exists && s.in.WantsNoPods(tested.Slot.Workload) && !s.in.IsScaledToZero()
-		if !isTurnedOff {
-			s.out.DeclareChecks(v1alpha1.StageAfterSwitch, active.Digest, attempt,
-				[]v1alpha1.Check{check}, []*world.Instance{tested}, world.Uniform(minReadyPods), s.Checks)
-		}
-	}
-	s.out.DescribeRevision(active.Digest, active.Color, active.StartTime.Time)
-	if s.in.IsScaledToZero() {
-		s.pauseObservation()
-		return
-	}
-	s.Checks.UpdateResults(s.in, v1alpha1.StageAfterSwitch, active.Digest, attempt, active.AfterSwitch)
-	previous := s.watchPrevious()
-	s.runJobChecks(previous)
-
-	found, previous := s.findFailure(previous)
-	s.trackSharedOutage(found, previous)
-	if found.why != "" {
-		s.handleFailure(found, previous)
+	active.Health = verdict.Record
+	active.UnreadyTime = verdict.UnreadyTime
+	if verdict.Action != health.Continue {
+		s.followVerdict(verdict)
 		return
 	}
 	active.FailureTime = nil
 	s.reportOutage()
-	s.deletePodsOfBrokenPrevious(previous)
 	s.addObservedTime()
+}
+
+// judgeRevisions runs the checks of both revisions, and applies the rollback policy.
+//
+//guard:i11
+func (s *State) judgeRevisions() health.Verdict {
+	active := s.describeForHealth(&s.Active.RevisionStatus, s.activeInstances())
+	active.Checks = s.runActiveChecks()
+	previous, freshRuns := s.watchPrevious()
+
+	// The previous revision is first, because a Job that failed during its outage has to run again.
+	ofPrevious := health.Assess(s.in, previous, active)
+	s.Active.Health = health.TrackPrevious(s.in, s.Active.Health, ofPrevious)
+	s.reportPrevious(ofPrevious)
+	active.Checks = append(active.Checks, s.runJobChecks(active.Checks)...)
+
+	s.Health = health.Assess(s.in, active, previous)
+	s.Health.Failures = append(s.failuresOfStoppedWorkloads(), s.Health.Failures...)
+	s.reportUnreachableChecks()
+	verdict := health.Decide(s.in, s.Active, s.Health, ofPrevious)
+	if verdict.Action != health.Continue {
+		s.out.CheckRuns = append(s.out.CheckRuns, freshRuns...)
+	}
+	s.out.WakeBy(ofPrevious.ValidUntil)
+	s.out.WakeBy(s.Health.ValidUntil)
+	s.out.WakeBy(verdict.ValidUntil)
+	return verdict
+}
+
+// describeForHealth returns a promoted revision without its checks.
+//
+//guard:i11
+func (s *State) describeForHealth(promoted *v1alpha1.RevisionStatus, instances []*world.Instance) health.Revision {
+	described := health.Revision{Limits: health.Limits{
+		SwitchTime:              s.Active.StartTime.Time,
+		ProgressDeadlineSeconds: promoted.ProgressDeadlineSeconds,
+		ReadinessGraceSeconds:   promoted.ReadinessGraceSeconds,
+	}}
+	hasDeployment := false
+	for _, instance := range instances {
+		name := instance.Slot.Workload
+		if instance.Slot.Kind != v1alpha1.Deployment {
+			continue
+		}
+		hasDeployment = true
+		workload := health.Workload{
+			Instance:    instance,
+			HasService:  v1alpha1.ServesTraffic(promoted.Services, name),
+			TargetPorts: s.tcpTargetPorts(promoted.Services, name),
+		}
+		if instance.Slot.IsInPlace() {
+			workload = s.Parts.WithUpdateState(workload)
+		}
+		if !s.in.WantsNoPods(name) {
+			described.Workloads = append(described.Workloads, workload)
+		}
+	}
+	described.IsStopped = hasDeployment && len(described.Workloads) == 0
+	return described
+}
+
+// runActiveChecks runs the checks that are no Jobs, except those of workloads at zero replicas.
+//
+//guard:i11
+func (s *State) runActiveChecks() (checks []health.Check) {
+	const attempt = 0 // only the checks of a candidate can be repeated
+	active := s.Active
+	s.Checks.UpdateResults(s.in, v1alpha1.StageAfterSwitch, active.Digest, attempt, active.AfterSwitch)
+	for _, check := range active.AfterSwitch {
+		tested := s.deploymentToTest(check)
+		switch {
+		case check.Job != nil:
+		case tested.Exists && s.in.WantsNoPods(tested.Slot.Workload):
+			s.Checks = slices.DeleteFunc(s.Checks, func(result v1alpha1.CheckStatus) bool { return result.Name == check.Name })
+		default:
+			s.out.DeclareChecks(v1alpha1.StageAfterSwitch, active.Digest, attempt,
+				[]v1alpha1.Check{check}, []*world.Instance{tested}, world.Uniform(1), s.Checks)
+			run := effect.CheckRun{Stage: v1alpha1.StageAfterSwitch, Digest: active.Digest, Check: check}
+			checks = append(checks, health.Check{Spec: check, Result: run.Result(s.in), Tested: tested})
+		}
+	}
+	s.out.DescribeRevision(active.Digest, active.Color, active.StartTime.Time)
+	return checks
+}
+
+func (s *State) reportUnreachableChecks() {
+	for _, result := range s.Health.Unreachable {
+		result.State = v1alpha1.CheckInconclusive
+		s.Checks.SetResult(result)
+		s.UnreachableCheck = effect.NewWait(v1alpha1.ReasonChecksUnreachable, "Check %s gets no answer: %s", result.Name, result.Message)
+	}
+	if s.UnreachableCheck != nil {
+		s.out.Report(effect.Alarm, s.UnreachableCheck).
+			Advise("The operator cannot see whether the active revision is healthy").
+			Advise(effect.UnreachableAdvice)
+	}
 }
 
 // deploymentToTest returns the Deployment that a check of the active revision tests. The result has no Pods until an in-place update
@@ -129,124 +200,6 @@ func (s *State) deploymentToTest(check v1alpha1.Check) *world.Instance {
 		return &world.Instance{}
 	}
 	return tested
-}
-
-// findFailure says why the active revision fails. A failure that Kubernetes reports wins over a failed check, because the
-// operator's own network cannot have caused it. findFailure also corrects the health of the previous revision by what
-// the checks of the active revision have shown.
-//
-//guard:i11
-func (s *State) findFailure(previous previousHealth) (failure, previousHealth) {
-	found := s.watchPods()                 // also sets status.active.unreadyTime
-	failedCheck := s.judgeChecks(previous) // also corrects s.Checks
-
-	if found.why == "" && failedCheck != "" {
-		found = failure{why: failedCheck, check: s.Checks.First(s.Active.Digest, v1alpha1.CheckFailed).Name}
-		previous.awaitsResults = previous.awaitsResults || s.awaitsFreshResultsOfPrevious() || s.awaitsStateOfNode()
-	}
-	found.isTotal = found.isTotal || slices.ContainsFunc(s.out.CheckRuns, func(run effect.CheckRun) bool {
-		testsEnvironment := world.TestedBy(run.Check, s.environment()).Exists
-		return run.Check.Name == found.check && testsEnvironment && run.Result(s.in).AllPodsFail
-	})
-	if s.activePodsAnswer() {
-		previous.isOnlyUnreachable = false // the operator's network works, so the fault is in the previous revision
-	}
-	return found, previous
-}
-
-// handleFailure begins the count of the observation again, and rolls back if it may.
-//
-//guard:i11
-func (s *State) handleFailure(found failure, previous previousHealth) {
-	s.resetObservedTime()
-	if s.Active.Irreversible {
-		s.handleIrreversibleFailure(found.why)
-		return
-	}
-	s.rollBackIfThatHelps(found, previous)
-}
-
-// activePodsAnswer reports whether checks connect to ready Pods of the active revision, and pass.
-//
-//guard:i11
-func (s *State) activePodsAnswer() bool {
-	hasPodChecks := len(checklist.PodChecks(s.Active.AfterSwitch, s.environment())) > 0
-	return hasPodChecks && s.environment().HasReadyPods() && s.out.ChecksPassNow(v1alpha1.StageAfterSwitch)
-}
-
-// pauseObservation interrupts the observation while the Release is scaled to zero. Zero Pods neither pass a check nor fail.
-//
-//guard:i3
-func (s *State) pauseObservation() {
-	s.addObservedTime() // the time since the last checkpoint
-	s.out.CheckRuns = nil
-	s.Checks = s.jobResults()
-	s.Active.UnreadyTime = nil
-	s.Active.FailureTime = nil
-	s.Active.SharedOutage = nil
-	if s.Previous != nil {
-		s.Previous.Unhealthy = ""
-	}
-}
-
-// watchPods returns the first failure that package health finds among the workloads of the active revision.
-//
-//guard:i11
-func (s *State) watchPods() (found failure) {
-	unreadySince := s.Active.UnreadyTime
-	s.Active.UnreadyTime = nil
-	for _, deployment := range s.environment() {
-		verdict := health.Judge(s.in, s.Active, health.Subject{Instance: deployment, UnreadySince: unreadySince})
-		s.out.WakeBy(verdict.ValidUntil)
-		s.Active.UnreadyTime = cmp.Or(s.Active.UnreadyTime, verdict.UnreadySince)
-		if found.why == "" && verdict.Failure != "" {
-			found = failure{why: verdict.Failure, pods: deployment.Pods, isTotal: verdict.IsOutage, seenByKubernetes: true}
-		}
-	}
-	if found.isTotal {
-		found.afterwards = "All Pods of the new version stopped serving"
-	}
-	if found.why == "" && s.Parts.Failure != "" {
-		return failure{why: s.Parts.Failure, pods: s.Parts.FailedPods, seenByKubernetes: true}
-	}
-	return found
-}
-
-// StartingPod names a Pod of the active revision that has yet to show that it can start. It is empty if there is none.
-func (s *State) StartingPod() (name string) {
-	for _, deployment := range s.environment() {
-		name = cmp.Or(name, s.in.HealthOf(deployment, s.Active.ProgressDeadlineSeconds, s.Active.StartTime.Time).StartingPod)
-	}
-	return name
-}
-
-// judgeChecks says which check of the active revision fails, or is empty. A check without an answer fails only if the
-// operator reaches the Pod, and the previous revision answers. Otherwise the network can be the cause, and the check is inconclusive.
-//
-//guard:i11
-func (s *State) judgeChecks(previous previousHealth) string {
-	for _, run := range s.out.CheckRuns {
-		result := run.Result(s.in)
-		hasFailed := run.Stage == v1alpha1.StageAfterSwitch && result.State == v1alpha1.CheckFailed
-		// A NetworkPolicy can hide one workload, and an in-place workload has no previous Pods to compare.
-		hasNoComparison := result.Unreachable == world.NoAnswer && world.TestedBy(run.Check, s.activeInstances()).Slot.IsInPlace()
-		networkIsSuspect := hasFailed && (hasNoComparison || previous.networkMayHaveCaused(result.Unreachable))
-		podIsOutOfReach := result.State == v1alpha1.CheckInconclusive && result.Unreachable != 0
-		if networkIsSuspect || podIsOutOfReach {
-			result.State = v1alpha1.CheckInconclusive
-			s.Checks.SetResult(result)
-			s.UnreachableCheck = effect.NewWait(v1alpha1.ReasonChecksUnreachable,
-				"Check %s gets no answer: %s", result.Name, result.Message)
-		}
-	}
-	if s.UnreachableCheck != nil {
-		s.UnreachableCheck.Advice = "The operator cannot see whether the active revision is healthy"
-		if previous.isWatched && (previous.isSilent || previous.awaitsResults) {
-			s.UnreachableCheck.Advice = "The previous revision does not answer either, so the operator does not roll back"
-		}
-		s.out.Report(effect.Alarm, s.UnreachableCheck).Advise(effect.UnreachableAdvice)
-	}
-	return s.Checks.DescribeFailure(s.Active.Digest)
 }
 
 // An observation has about this many checkpoints, with at least minCheckpointSeconds between them. Each is a write of the
@@ -267,8 +220,7 @@ func (s *State) addObservedTime() {
 	}
 
 	// While the state is unclear, keep the time so far, and pause.
-	hasInconclusiveJob := s.JobCheckInState(v1alpha1.CheckInconclusive) != ""
-	if !s.activeIsHealthy() || hasInconclusiveJob || s.Parts.WaitingFor != "" {
+	if !s.activeIsHealthy() || (active.Irreversible && s.AwaitsOpenConnections()) {
 		s.setCheckpoint(passedUntil)
 		active.ObservedTime = nil
 		s.endIfNewerRevisionWaits()
@@ -292,7 +244,7 @@ func (s *State) addObservedTime() {
 	}
 
 	// The time is complete. But a Pod that still starts, or a Job that still runs, can yet fail the revision.
-	if s.StartingPod() == "" && s.JobCheckInState(v1alpha1.CheckRunning) == "" {
+	if s.Health.StartingPod == "" && s.JobCheckInState(v1alpha1.CheckRunning) == "" && !s.AwaitsOpenConnections() {
 		s.endObservation()
 		s.out.RecordEvent(effect.EventReleaseFinished,
 			fmt.Sprintf("%s passed %s of observation", wording.ShortDigest(active.Digest), wording.Seconds(active.ObservationSeconds)))
@@ -306,11 +258,10 @@ func (s *State) addObservedTime() {
 func (s *State) lastPassingSpan() (from, until time.Time) {
 	from = s.in.WatchedSince
 	until = s.in.Now
-	for _, run := range s.out.CheckRuns {
-		if run.Stage != v1alpha1.StageAfterSwitch {
+	for _, result := range s.in.CheckResults {
+		if result.Stage != v1alpha1.StageAfterSwitch || result.Digest != s.Active.Digest {
 			continue
 		}
-		result := run.Result(s.in)
 		if result.PassedFrom.After(from) {
 			from = result.PassedFrom
 		}
@@ -346,7 +297,7 @@ func (s *State) activeIsHealthy() bool {
 		return false
 	}
 	hasAllTraffic := s.trafficIsSettled() && !s.traffic.IsOverlapping() && len(s.driftedServices()) == 0
-	return hasAllTraffic && s.Active.UnreadyTime == nil && s.out.ChecksPassNow(v1alpha1.StageAfterSwitch)
+	return hasAllTraffic && s.Health.IsHealthy() && s.Parts.AllHaveActiveContent()
 }
 
 // ServiceWithoutActivePods names a Service of the active revision that is gone or selects no Pods, or is empty. The revision
@@ -376,9 +327,9 @@ func (s *State) endIfNewerRevisionWaits() {
 	if active.SpecHash == s.in.SpecHash && len(s.in.Config.Missing) > 0 {
 		return // A Secret that the operator cannot read changes the hash too, and no revision can start without it.
 	}
-	partIsStuck := s.Parts.WaitingFor != "" && !s.Parts.MayStillFail
-	cannotGetResult := partIsStuck || s.in.IsScaledToZero() || s.Checks.DescribeInconclusive(active.Digest) != ""
-	if !cannotGetResult {
+	cronJobIsStuck := !s.Health.IsUnknown && !s.Parts.AllHaveActiveContent()
+	cannotGetResult := s.Health.IsStuck || cronJobIsStuck || s.in.IsScaledToZero()
+	if !cannotGetResult || len(s.Health.Failures) > 0 {
 		return
 	}
 	deadline := s.usualEndOfObservation()
@@ -415,15 +366,14 @@ func (s *State) reportOutage() {
 	trouble := s.in.TroubleSuffix(active.Color) // the cause that Kubernetes gives, such as a full quota
 	if trouble != "" && s.RollbackTarget() != nil {
 		s.out.Alarm(v1alpha1.ReasonUnavailable, "No Pod of %s is ready%s", active.Color, trouble).
-			Advise("The revision has not failed, so the operator waits for up to %s. To roll back now: %s",
-				wording.Seconds(active.ProgressDeadlineSeconds), s.rollbackCommand())
+			Advise("The revision has not failed, so the operator waits for Kubernetes. To roll back now: %s", s.rollbackCommand())
 	}
 }
 
 func (s *State) endObservation() {
 	s.Active.CompletionTime = s.in.TimestampPtr()
 	s.Active.IdleColor = ""
-	s.Active.SharedOutage = nil
+	s.Active.Health = v1alpha1.HealthRecord{}
 	if s.Previous != nil {
 		s.Previous.Unhealthy = ""
 	}

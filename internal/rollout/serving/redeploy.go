@@ -37,7 +37,7 @@ func (s *State) redeployableRevision() *v1alpha1.RevisionStatus {
 }
 
 // People can request a rollback after the previous revision has lost its Pods. redeployPreviousIfRequested then deploys
-// that revision to the idle color, and rolls back once all its Pods are available. Until then, nothing else may use the
+// that revision to the idle color, and rolls back once it has ready Pods. Until then, nothing else may use the
 // idle color. This needs no votes, because the revision was approved before.
 //
 // While the Deployment of the previous revision is unchanged, rollBackIfRequested handles the request.
@@ -89,8 +89,8 @@ func (s *State) keepRedeployedRevision(target v1alpha1.RevisionStatus, idle worl
 	if candidate != nil && candidate.Digest != "" && candidate.RevisionHash == target.RevisionHash {
 		return // these are the Pods of the candidate
 	}
-	observesWithoutPrevious := s.IsObserving() && s.Previous == nil && s.Active.IdleColor == ""
-	runsInIdleColor := target.Color != s.Active.Color && idle.Runs(target.RevisionHash)
+	observesWithoutPrevious := s.IsObserving() && s.Previous == nil && s.Active.IdleColor == "" && !s.Active.Irreversible
+	runsInIdleColor := target.Color != s.Active.Color && idle.Runs(target.Label())
 	if observesWithoutPrevious && runsInIdleColor && s.in.EnvironmentIsUnchanged(target) {
 		s.Previous = &v1alpha1.PreviousStatus{RevisionStatus: target}
 		s.Active.Retired = nil
@@ -133,10 +133,10 @@ func (s *State) deployAgain(
 	}
 
 	// 3. Write the templates, unless the operator has already done that.
-	if idle.Runs(to.RevisionHash) && idle.All(func(d *world.Instance) bool { return s.wasWrittenFrom(&to, d) }) {
+	if idle.Runs(to.Label()) && idle.All(func(d *world.Instance) bool { return s.wasWrittenFrom(&to, d) }) {
 		to.TemplateHash = idle.TemplateHash()
 	}
-	if idle.Runs(to.RevisionHash) && idle.TemplateHash() == to.TemplateHash {
+	if idle.Runs(to.Label()) && idle.TemplateHash() == to.TemplateHash {
 		return to, true
 	}
 	s.retirePrevious()
@@ -150,24 +150,19 @@ func (s *State) deployAgain(
 //
 //guard:i1
 func (s *State) newRedeployment(of *v1alpha1.RevisionStatus, content *revision.Revision, into *world.Instance) effect.ApplyDeployment {
-	write := effect.NewApplyDeployment(s.in, content, of.RevisionHash, into, s.Replicas)
+	write := effect.NewApplyDeployment(s.in, content, of.Label(), into, s.Replicas)
 	write.Digest = of.Digest
 	return write
 }
 
-// rollBackIfPodsAreAvailable scales the redeployed revision up, and starts the rollback when its Pods can replace the active ones.
+// rollBackIfPodsAreAvailable scales the redeployed revision up, and starts the rollback when it has ready Pods.
 //
 //guard:i1
 func (s *State) rollBackIfPodsAreAvailable(to v1alpha1.RevisionStatus, idle world.Environment, requester string) {
 	s.out.ScaleTo(idle, s.Replicas, "a requested rollback needs these Pods")
-	requiredPods := func(workload string) int32 {
-		if s.in.WantsNoPods(workload) {
-			return 0
-		}
-		return max(1, s.ReadyPods(workload)) // and not the replicas, which need no approval
-	}
-	hasOutdatedPods := s.endOutdatedPods(idle, requiredPods)
-	if hasOutdatedPods || !idle.IsComplete(requiredPods) {
+	s.freeCapacityForRollback(idle)
+	if whyNotReady(s.in, &to) != "" {
+		s.pendingRollback = new(collectEvidence("", s.environment().Pods()))
 		if trouble := s.in.TroubleSuffix(to.Color); trouble != "" {
 			s.reportImpossibleRollback(requester, s.Active.Replaced, "its Pods do not start"+trouble)
 		}
@@ -177,39 +172,30 @@ func (s *State) rollBackIfPodsAreAvailable(to v1alpha1.RevisionStatus, idle worl
 	s.SwitchRequest.NewPods = true
 }
 
-// terminationTimeout is how long a rollback waits for a Pod of another revision to end.
+// terminationTimeout is how long a rollback without capacity waits for a Pod of another revision to terminate.
 const terminationTimeout = 30 * time.Second
 
-// endOutdatedPods deletes the Pods of other revisions in the color of a rollback, and reports whether any still run.
-//
-// The template of such a Pod says how long it may take to end, and a candidate needs no approval before its Pods start.
-// So after 30 seconds, the operator deletes the Pods without waiting for their nodes. They then get no more traffic, and
-// do not use up a quota.
+// freeCapacityForRollback force-deletes the terminating Pods of other revisions if they hold the quota or the nodes that a rollback needs.
+// Their grace period can come from a candidate that was never approved.
 //
 //guard:i1
-func (s *State) endOutdatedPods(idle world.Environment, requiredPods world.Size) (stillRun bool) {
-	var outdated []world.Pod
+func (s *State) freeCapacityForRollback(idle world.Environment) {
 	for _, deployment := range idle {
-		outdated = append(outdated, deployment.OutdatedPods()...)
-	}
-	for _, pod := range outdated {
-		if pod.Ended {
-			continue
-		}
-		stillRun = true
-		deadline := pod.DeletionTime.Add(terminationTimeout)
-		s.out.WakeBy(deadline)
-		isOverdue := pod.Terminating && s.in.HasPassed(deadline)
-		isReplaced := !pod.Terminating && idle.IsComplete(requiredPods)
-		if isOverdue || isReplaced {
-			s.out.Do(effect.Delete{
-				Ref:     effect.Ref{Kind: effect.Pod, Name: pod.Name, UID: pod.UID},
-				Now:     isOverdue,
-				Because: "a rollback waits for this Pod of another revision",
-			})
+		for _, pod := range deployment.OutdatedPods() {
+			if deployment.PodsWithoutCapacity() == 0 || pod.GracePeriod == 0 || pod.Ended {
+				continue
+			}
+			deadline := pod.DeletionTime.Add(terminationTimeout)
+			s.out.WakeBy(deadline)
+			if s.in.HasPassed(deadline) {
+				s.out.Do(effect.Delete{
+					Ref:     effect.Ref{Kind: effect.Pod, Name: pod.Name, UID: pod.UID},
+					Now:     true,
+					Because: "a rollback needs the capacity of this Pod of another revision",
+				})
+			}
 		}
 	}
-	return stillRun
 }
 
 // mayStillGetTraffic reports whether a Service of the active revision can reach the Pods of a color, now or through a

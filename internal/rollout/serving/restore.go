@@ -183,6 +183,9 @@ func (s *State) revisionInBackup() (restored *revision.Stored, to v1alpha1.Revis
 	to = restored.Status()
 	to.Color = s.in.Restore.Color
 	to.TemplateHash = s.in.Environment(to.Color).TemplateHash()
+	for _, deployment := range s.in.Environment(to.Color) {
+		to.PodLabel = deployment.RevisionHash
+	}
 	to.Services = services
 	to.RemovedServices = removed
 	to.PortHashes = s.in.PortHashes(services)

@@ -68,6 +68,7 @@ func (s *State) continueAfterReturn(memory *v1alpha1.LeftMemory) {
 		// With the hash that this Release gives the same content, an apply of that content is a rollback.
 		content := stored.Revision
 		content.Owner = s.in.Owner()
+		previous.PodLabel = previous.Label()
 		previous.RevisionHash = content.Hash()
 	}
 	active.Replaced = previous.Digest

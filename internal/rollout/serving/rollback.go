@@ -4,7 +4,6 @@
 package serving
 
 import (
-	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -16,22 +15,42 @@ import (
 	"github.com/countersign/countersign/internal/text/wording"
 )
 
-// RollbackTarget returns the previous revision if it can take the traffic now, or nil. Its Deployment must be unchanged
-// and have a ready Pod. At zero replicas, it needs no Pod. The result is also nil while a ready Pod in that color runs
-// another revision. The operator deletes such a Pod.
+// RollbackTarget returns the previous revision if it is unmodified and can take the traffic now, or nil.
 //
 //guard:i1
 func (s *State) RollbackTarget() *v1alpha1.RevisionStatus {
 	previous := s.Previous
-	if previous == nil || !s.in.EnvironmentIsUnchanged(previous.RevisionStatus) {
-		return nil
-	}
-	environment := s.in.Environment(previous.Color)
-	hasEnoughPods := environment.All(func(d *world.Instance) bool { return d.Ready > 0 || s.in.WantsNoPods(d.Slot.Workload) })
-	if !hasEnoughPods || environment.OutdatedPod(world.Pod.IsServing) != nil {
+	if previous == nil || !s.in.EnvironmentIsUnchanged(previous.RevisionStatus) || whyNotReady(s.in, &previous.RevisionStatus) != "" {
 		return nil
 	}
 	return &previous.RevisionStatus
+}
+
+// whyNotReady is empty once each blue/green workload of a rollback's target has a ready Pod, or wants none. Otherwise it continues the
+// word "it".
+//
+//guard:i1
+func whyNotReady(in *world.World, target *v1alpha1.RevisionStatus) string {
+	environment := in.Environment(target.Color)
+	if pod := environment.Lookalike(); pod != nil {
+		return "shares its labels with Pod " + pod.Name + ", which runs other content"
+	}
+	wouldServe := func(pod world.Pod) bool { return pod.IsServing() && pod.RevisionHash == target.Label() }
+	for _, deployment := range environment {
+		hasReadyPod := deployment.Ready > 0 && slices.ContainsFunc(deployment.Pods, wouldServe)
+		if !hasReadyPod && !in.WantsNoPods(deployment.Slot.Workload) {
+			return "has no ready Pod"
+		}
+	}
+	return ""
+}
+
+// replaceLostPodsAfterRollback is for Pods whose node was already dead when the rollback chose them. Kubernetes reports such Pods as
+// ready for almost a minute, and replaces them five minutes later.
+func (s *State) replaceLostPodsAfterRollback() {
+	if s.in.Release.Status.RolledBack != nil && s.IsObserving() {
+		s.out.ReplaceLostPods(s.Active.Color)
+	}
 }
 
 // startRollback asks for a rollback, which replaces a switch that is still in progress. request is empty for an automatic rollback.
@@ -58,7 +77,7 @@ func (s *State) announceRollback(to v1alpha1.RevisionStatus, why string, request
 	warning := ""
 	targetIsUnhealthy := s.Previous != nil && s.Previous.Digest == to.Digest && s.Previous.Unhealthy != ""
 	if request != "" && targetIsUnhealthy {
-		warning = ", although it " + s.Previous.Unhealthy
+		warning = ", although it is not healthy. " + s.Previous.Unhealthy
 	}
 	s.out.RecordWarningEvent(effect.EventRollbackStarted,
 		fmt.Sprintf("%s. The operator rolls back to %s%s", why, text.Describe(to), warning))
@@ -67,13 +86,18 @@ func (s *State) announceRollback(to v1alpha1.RevisionStatus, why string, request
 		v1alpha1.ByRollback: v1alpha1.RollbackAnnotation,
 		v1alpha1.ByAbort:    v1alpha1.AbortAnnotation,
 	}
+	evidence := collectEvidence(why, s.in.Environment(to.Color.Other()).Pods())
+	if s.Active != nil && s.Active.Stopped != nil {
+		evidence.Pods = s.Active.Stopped.Evidence.Pods
+		evidence.Crash = s.Active.Stopped.Evidence.Crash
+	}
 	return effect.SwitchRequest{
 		Reason:   v1alpha1.SwitchRollback,
 		To:       to,
 		Message:  why,
 		Request:  request,
 		AskedBy:  s.in.AnnotationWriter(annotationOf[request]),
-		Evidence: collectEvidence(why, s.in.Environment(to.Color.Other()).Pods()),
+		Evidence: evidence,
 	}
 }
 
@@ -84,7 +108,7 @@ const maxEvidencePods = 10
 func collectEvidence(why string, pods []world.Pod) v1alpha1.RollbackEvidence {
 	var failed, others []world.Pod
 	for _, pod := range pods {
-		if pod.Crash != "" || pod.Failed {
+		if len(pod.Faults) > 0 {
 			failed = append(failed, pod)
 		} else {
 			others = append(others, pod)
@@ -94,7 +118,11 @@ func collectEvidence(why string, pods []world.Pod) v1alpha1.RollbackEvidence {
 	evidence := v1alpha1.RollbackEvidence{Message: text.Clip(why, 1024)}
 	for _, pod := range slices.Concat(failed, others)[:min(len(pods), maxEvidencePods)] {
 		evidence.Pods = append(evidence.Pods, pod.Name)
-		evidence.Crash = cmp.Or(evidence.Crash, text.Clip(pod.Crash, 1536))
+		for _, fault := range pod.Faults {
+			if evidence.Crash == "" {
+				evidence.Crash = text.Clip(text.Sentences(fault.Cause, fault.Details), 1536)
+			}
+		}
 	}
 	return evidence
 }
@@ -195,17 +223,13 @@ func (s *State) rollBackIfRequested() (started bool) {
 	}
 	to := s.Previous.RevisionStatus
 	switch {
-	case s.RollbackTarget() != nil && !s.awaitsNodeOfPrevious():
+	case s.RollbackTarget() != nil:
 		s.startRequestedRollback(to)
 		return true
-	case s.RollbackTarget() != nil:
-		because := fmt.Sprintf("a Pod of the previous revision in %s cannot be reached", to.Color)
-		s.reportImpossibleRollback(requester, to.Digest, because).
-			Advise("Its node may have died. " +
-				"The operator rolls back when that Pod answers or is no longer ready, and within two minutes in any case")
 	case s.in.EnvironmentIsUnchanged(to):
+		s.pendingRollback = new(collectEvidence("", s.environment().Pods()))
 		s.out.ReplaceLostPods(to.Color)
-		because := fmt.Sprintf("the previous revision in %s %s", to.Color, s.in.Environment(to.Color).WhyNotReady())
+		because := fmt.Sprintf("the previous revision in %s %s", to.Color, whyNotReady(s.in, &to))
 		s.reportImpossibleRollback(requester, to.Digest, because).
 			Advise("Check its Pods: %s", s.in.PodsCommand(to.Color))
 	case s.Previous.Failed: // the operator does not deploy a failed revision again

@@ -87,6 +87,10 @@ func (s *State) retirePreviousIfDue() {
 	if previous == nil || !s.in.HasColors() {
 		return
 	}
+	if s.Active.Irreversible && s.AwaitsOpenConnections() && s.mayMoveConnections() {
+		s.retireAfterIrreversibleRevision()
+		return
+	}
 	if !s.trafficIsSettled() || s.IsObserving() || s.RedeployingPrevious {
 		return
 	}
@@ -233,6 +237,9 @@ func (s *State) scalePreviousDeployments(idleUse effect.IdleColorUse) {
 func (s *State) syncActiveDeployments() {
 	for _, deployment := range s.activeInstances() {
 		replicas := s.Replicas(deployment.Slot.Workload)
+		if s.isStopped(deployment) {
+			replicas = 0
+		}
 		isIntact := s.hasActiveContent(deployment)
 		switch {
 		case deployment.Slot.Kind != v1alpha1.Deployment:
@@ -250,13 +257,14 @@ func (s *State) syncActiveDeployments() {
 }
 
 // restoreActiveDeployment writes the approved template again. Running Pods serve until their replacements are ready. If the Deployment
-// is gone and the spec has changed since the promotion, the operator prefers a rollback, which is faster.
+// is gone during the observation or after a change of the spec, the operator prefers a rollback, which is faster.
 //
 //guard:i1
 func (s *State) restoreActiveDeployment(deployment *world.Instance) {
 	const deleted = "Somebody deleted the active Deployment"
 	active := s.Active
-	prefersRollback := !deployment.Exists && !active.Irreversible && active.RevisionHash != s.in.RevisionHash
+	isInDoubt := s.IsObserving() || active.RevisionHash != s.in.RevisionHash
+	prefersRollback := !deployment.Exists && !active.Irreversible && isInDoubt && active.Health.PreviousFailureTime == nil
 	if target := s.RollbackTarget(); target != nil && prefersRollback {
 		s.startRollback(*target, deleted, "")
 		return

@@ -12,9 +12,8 @@
 // security fix. Applying the previous revision counts as a rollback too, because that is what helm rollback and
 // git revert do.
 //
-// When a shared database fails, both revisions fail, and a rollback would not help. So the operator rolls back
-// automatically only if the previous revision passes its own checks. Time in which the operator could not watch
-// the Pods counts neither as observation nor against a deadline.
+// Package health decides whether the active revision has failed. Time in which the operator could not watch the Pods
+// counts neither as observation nor against a deadline.
 //
 // A source is the Deployment or CronJob in a workloadRef. Such a Deployment is paused and has no ReplicaSets, so it
 // runs no Pods. The operator does not scale it to zero, because that would stop the autoscaler of the chart, and
@@ -25,14 +24,13 @@
 //	switches.go     which revision is active after a switch
 //	observation.go  whether the active revision fails, and when its observation ends
 //	jobs.go         the checks of the observation that are Jobs
-//	previous.go     whether the previous revision is healthy
-//	failure.go      whether a failure causes a rollback
-//	sharedoutage.go the time to recover after both revisions have failed
+//	previous.go     the checks of the previous revision
+//	failure.go      what follows from the verdict of package health
+//	stop.go         failed workloads that may hold what a rollback needs
 //	idlecolor.go    when a candidate need not wait for the observation
 //	rollback.go     the start of a rollback, and requests for one
 //	revert.go       an apply of the previous revision as such a request
 //	redeploy.go     a rollback to a revision that has no Pods any more
-//	lostnode.go     a rollback to Pods whose node has just died
 //	steps.go        the effect of an irreversible step on a rollback
 //	services.go     new, deleted and changed Services
 //	reclaim.go      the Services that a rollback needs again
@@ -55,6 +53,7 @@ import (
 	"github.com/countersign/countersign/internal/revision"
 	"github.com/countersign/countersign/internal/rollout/checklist"
 	"github.com/countersign/countersign/internal/rollout/effect"
+	"github.com/countersign/countersign/internal/rollout/health"
 	"github.com/countersign/countersign/internal/rollout/inplace"
 	"github.com/countersign/countersign/internal/rollout/traffic"
 	"github.com/countersign/countersign/internal/rollout/world"
@@ -78,6 +77,8 @@ type State struct {
 	Parts inplace.State
 	// Checks are the results of the checks after the switch.
 	Checks checklist.List
+	// Health is the assessment of the active revision during its observation.
+	Health health.Assessment
 	// SwitchRequest is the rollback, the repair or the end of an overlap that this stage asks for, or nil.
 	SwitchRequest *effect.SwitchRequest
 	// RolledBackRevision is the revision that a rollback replaced in this decision, or nil.
@@ -99,6 +100,8 @@ type State struct {
 	passedImages map[string]v1alpha1.PassedImage
 	// firstRollbackTarget is that initial revision if the first promotion can be rolled back to it, or nil.
 	firstRollbackTarget *revision.Stored
+	// pendingRollback is set while a rollback waits for the Pods of its target. It has no message if the rollback was requested.
+	pendingRollback *v1alpha1.RollbackEvidence
 	// promotionStarts is true if a promotion starts at the end of this decision. Watch cannot know that yet.
 	promotionStarts bool
 	// applyRequestsRollback is true if an apply requests a rollback, and no annotation does.
@@ -142,6 +145,7 @@ func Watch(in *world.World, services traffic.State) State {
 	s.storeActiveRevisionIfLost()
 	s.redeployPreviousIfRequested()
 	s.startPreviousAfterReturn()
+	s.stopFailedWorkloads()
 	s.replaceLostPodsAfterRollback()
 	s.makeRoom()
 	return s
@@ -184,6 +188,7 @@ func SyncDeployments(s State, idleUse effect.IdleColorUse, promotion *effect.Swi
 	s.trackRestart()
 	s.scalePreviousDeployments(idleUse)
 	s.syncActiveDeployments()
+	s.reportAutomaticRollback()
 	s.KnowsPods = true
 	return s
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/internal/rollout/effect"
+	"github.com/countersign/countersign/internal/rollout/health"
 	"github.com/countersign/countersign/internal/rollout/internal/text"
 	"github.com/countersign/countersign/internal/rollout/world"
 )
@@ -34,7 +35,12 @@ func (s *State) followCompletedSwitch() {
 //
 //guard:i2
 func (s *State) followPromotion(sw *v1alpha1.SwitchStatus) {
+	var record v1alpha1.HealthRecord
 	if replaced := s.Active; replaced != nil {
+		pods := health.Assess(s.in, s.describeForHealth(&replaced.RevisionStatus, s.environment()), health.Revision{})
+		if len(pods.Failures) > 0 || replaced.Failed != "" || replaced.FailureTime != nil {
+			record = v1alpha1.HealthRecord{PreviousFailureTime: s.in.TimestampPtr(), PreviousFailedFirst: new(true)}
+		}
 		s.cancelRestart(&replaced.RevisionStatus)
 		s.Previous = &v1alpha1.PreviousStatus{RevisionStatus: replaced.RevisionStatus, Failed: replaced.Failed != ""}
 	}
@@ -43,6 +49,7 @@ func (s *State) followPromotion(sw *v1alpha1.SwitchStatus) {
 		Epoch:          sw.Epoch,
 		StartTime:      s.in.Timestamp(),
 		Restored:       sw.Reason == v1alpha1.SwitchUndo,
+		Health:         record,
 	}
 	if s.Previous != nil {
 		s.Active.Replaced = s.Previous.Digest

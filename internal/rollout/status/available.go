@@ -139,7 +139,8 @@ func (r *report) foreignTraffic() *effect.Wait {
 		}
 	}
 	if active != nil && r.traffic.SwitchInFlight() == nil {
-		if pod := r.in.Environment(active.Color).OutdatedPod(world.Pod.IsServing); pod != nil {
+		getsTraffic := func(pod world.Pod) bool { return pod.IsServing() && pod.ContentHash == active.Label() }
+		if pod := r.in.Environment(active.Color).OutdatedPod(getsTraffic); pod != nil {
 			return effect.NewWait(v1alpha1.ReasonForeignEndpoints,
 				"Pod %s gets traffic, but it does not run the active revision", pod.Name).
 				Advise("The operator deletes it")
@@ -159,7 +160,7 @@ func (r *report) drainingNote() string {
 	if cand != nil && cand.RevisionHash == rolledBack.RevisionHash && cand.Halted == nil {
 		return "" // the revision is the candidate again, so its Pods should run
 	}
-	stillRuns := func(pod world.Pod) bool { return pod.RevisionHash == rolledBack.RevisionHash && !pod.Ended }
+	stillRuns := func(pod world.Pod) bool { return pod.RevisionHash == rolledBack.Label() && !pod.Ended }
 	if !slices.ContainsFunc(r.in.Environment(rolledBack.Color).Pods(), stillRuns) {
 		return ""
 	}

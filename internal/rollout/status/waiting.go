@@ -104,13 +104,15 @@ func (r *report) endOfObservationPhrase() string {
 		return fmt.Sprintf("a result of check %s to continue the observation", inconclusive.Name)
 	case r.serving.Parts.WaitingFor != "":
 		return r.serving.Parts.WaitingFor
+	case (timeIsOver || active.Irreversible) && r.serving.AwaitsOpenConnections():
+		return "open connections to leave the previous Pods"
 	case r.lacksSomePods(active.Color):
 		return fmt.Sprintf("%s of observation, and more Pods of %s%s",
 			wording.Seconds(active.ObservationSeconds), active.Color, r.in.TroubleSuffix(active.Color))
 	case timeIsOver && r.serving.JobCheckInState(v1alpha1.CheckRunning) != "":
 		return "the Job of check " + r.serving.JobCheckInState(v1alpha1.CheckRunning)
-	case timeIsOver && r.serving.StartingPod() != "":
-		return fmt.Sprintf("Pod %s to become ready", r.serving.StartingPod())
+	case timeIsOver && r.serving.Health.StartingPod != "":
+		return fmt.Sprintf("Pod %s to become ready", r.serving.Health.StartingPod)
 	}
 	return fmt.Sprintf("%s of observation", wording.Seconds(active.ObservationSeconds))
 }

@@ -17,7 +17,7 @@ import (
 
 // overlapSeconds returns how many seconds a switch takes between these steps. It is 0 if the colors do not change, if ports or backends
 // change, or if the Services already select both colors. It is also 0 if the color that loses the traffic has no ready Pod, or
-// if somebody changed its Deployment.
+// if somebody changed its Deployment, or if the Services would also reach a third revision.
 //
 //guard:i4
 func (t *State) overlapSeconds(request effect.SwitchRequest) int32 {
@@ -26,7 +26,7 @@ func (t *State) overlapSeconds(request effect.SwitchRequest) int32 {
 		return 0
 	}
 	hasReadyPod := t.in.Environment(from.Color).Any(func(d *world.Instance) bool { return d.Ready > 0 })
-	if !t.in.EnvironmentIsUnchanged(from.RevisionStatus) || !hasReadyPod {
+	if !t.in.EnvironmentIsUnchanged(from.RevisionStatus) || !hasReadyPod || t.in.OutdatedPodInOverlap() != nil {
 		return 0
 	}
 	preventsOverlap := func(svc world.Service) bool {

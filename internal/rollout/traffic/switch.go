@@ -99,12 +99,13 @@ func (t *State) shiftTraffic(sw *v1alpha1.SwitchStatus, validUntil time.Time) {
 	_, some := t.switchedServices(sw)
 	hasNoServices := len(sw.To.Services) == 0
 	shift := effect.ShiftTraffic{
-		Epoch:   sw.Epoch,
-		To:      sw.To.Color,
-		Overlap: sw.OverlapSeconds > 0,
-		Urgent:  sw.Reason == v1alpha1.SwitchRollback && sw.Request != v1alpha1.ByApply,
-		Begun:   some && !hasNoServices,
-		Slots:   map[string]v1alpha1.Slot{},
+		Epoch:    sw.Epoch,
+		To:       sw.To.Color,
+		Revision: sw.To.Label(),
+		Overlap:  sw.OverlapSeconds > 0,
+		Urgent:   sw.Reason == v1alpha1.SwitchRollback && sw.Request != v1alpha1.ByApply,
+		Begun:    some && !hasNoServices,
+		Slots:    map[string]v1alpha1.Slot{},
 	}
 
 	// Before the operator patches a Service for a promotion, it verifies again what the approval depends on.

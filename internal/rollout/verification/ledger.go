@@ -39,8 +39,7 @@ func (v *State) recordIfNew(workload, hash string, state v1alpha1.ContentState) 
 	}
 }
 
-// recordPromotedContent adds what the active revision runs, and the color of the previous one. After a restore, an unchanged
-// Deployment has the label that another Release gave its revision.
+// recordPromotedContent adds what the active revision runs, and the color of the previous one.
 //
 //guard:i25
 func (v *State) recordPromotedContent() {
@@ -54,10 +53,7 @@ func (v *State) recordPromotedContent() {
 	}
 	for _, promoted := range revisions {
 		for _, deployment := range v.in.Environment(promoted.Color) {
-			v.record(deployment.Slot.Workload, promoted.RevisionHash, v1alpha1.ContentPromoted)
-			if promoted.RevisionNumber == 0 && v.in.EnvironmentIsUnchanged(promoted) {
-				v.record(deployment.Slot.Workload, deployment.RevisionHash, v1alpha1.ContentPromoted)
-			}
+			v.record(deployment.Slot.Workload, promoted.Label(), v1alpha1.ContentPromoted)
 		}
 	}
 	if content := v.in.ContentOf(&active.RevisionStatus); content != nil {

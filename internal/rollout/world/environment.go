@@ -160,20 +160,39 @@ func (e Environment) OutdatedPod(matches func(Pod) bool) *Pod {
 	return nil
 }
 
-// RunningOutdatedPod returns a Pod that runs an earlier revision, or nil. A terminating Pod can run for hours, and it would
-// receive the color's traffic as soon as no other Pod is ready.
+// Lookalike returns a Pod that the environment's Services would select, although it does not run the content of its Deployment, or nil.
+// For example, the same spec can be deployed again after its image tag has moved.
+//
+//guard:i1
+func (e Environment) Lookalike() *Pod {
+	for _, d := range e {
+		if pod := d.OutdatedPod(func(pod Pod) bool { return !pod.Ended && pod.ContentHash == d.RevisionHash }); pod != nil {
+			return pod
+		}
+	}
+	return nil
+}
+
+// RunningOutdatedPod returns a Pod of an earlier revision that has yet to be deleted, or a Lookalike, or nil. Other terminating Pods
+// do not matter, because the Services select the revision.
 //
 //guard:i1
 func (e Environment) RunningOutdatedPod() *Pod {
-	return e.OutdatedPod(func(pod Pod) bool { return !pod.Ended })
+	return cmp.Or(e.Lookalike(), e.OutdatedPod(func(pod Pod) bool { return !pod.Ended && !pod.Terminating }))
 }
 
-// WhyNotReady says why the environment cannot take a rollback, after the word "it".
-func (e Environment) WhyNotReady() string {
-	if pod := e.OutdatedPod(Pod.IsServing); pod != nil {
-		return "shares its color with Pod " + pod.Name + " of another revision"
-	}
-	return "has no ready Pod"
+// OutdatedPodInOverlap returns a Pod of an earlier revision that a Service would reach if it selected both colors, or nil.
+//
+//guard:i4
+func (w *World) OutdatedPodInOverlap() *Pod {
+	both := slices.Concat(w.Environment(v1alpha1.Blue), w.Environment(v1alpha1.Green))
+	return both.OutdatedPod(func(pod Pod) bool { return !pod.Ended && pod.IsRoutable })
+}
+
+// NextSwitchMayOverlap reports whether the spec or a promoted revision sets overlapSeconds.
+func (w *World) NextSwitchMayOverlap() bool {
+	overlaps := func(promoted *v1alpha1.RevisionStatus) bool { return promoted.OverlapSeconds > 0 }
+	return w.Spec.Written.OverlapSeconds > 0 || slices.ContainsFunc(w.Release.Status.PromotedRevisions(), overlaps)
 }
 
 // EnvironmentIsUnchanged reports whether the Deployments in the color of a revision are as they were approved.
@@ -205,18 +224,18 @@ func (w *World) TroubleSuffix(c v1alpha1.Color) string { return w.TroubleSuffixO
 // TroubleSuffixOf is TroubleSuffix for any instances.
 func (w *World) TroubleSuffixOf(instances ...*Instance) string {
 	for _, instance := range instances {
-		if trouble := w.HealthOf(instance, 0, w.Now).Trouble; trouble != "" {
+		if trouble := instance.DescribeTrouble(); trouble != "" {
 			return ": " + text.Clip(trouble, 384)
 		}
 	}
 	return ""
 }
 
-// TroubleOrInitSuffix is like TroubleSuffix, but also names an init container that has not finished.
+// TroubleOrInitSuffix is like TroubleSuffix, but also names the init container or probe that a Pod waits for.
 func (w *World) TroubleOrInitSuffix(c v1alpha1.Color) string {
 	suffix := w.TroubleSuffix(c)
 	for _, deployment := range w.Environment(c) {
-		if initializes := w.HealthOf(deployment, 0, w.Now).InitMessage; initializes != "" {
+		if initializes := deployment.DescribeStartup(); initializes != "" {
 			suffix = cmp.Or(suffix, ": "+initializes)
 		}
 	}

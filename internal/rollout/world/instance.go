@@ -105,21 +105,18 @@ type Pod struct {
 	OnLostNode bool
 	// Ended is true when it has succeeded or failed. Then it gets no more traffic.
 	Ended bool
-	// EvictionTime is when the kubelet has ended it for exceeding one of its own limits, or zero.
-	EvictionTime time.Time
-	// Failed is true when it is not ready by its own fault: a container crashed, or its readiness probe no longer succeeds.
-	Failed bool
+	// Faults has the latest fault of each container that has had one.
+	Faults []Fault
+	// IsRoutable is true if it has v1alpha1.RoutableLabel.
+	IsRoutable bool
 	// Unschedulable is true while it fits on no node, or waits for its PersistentVolumeClaims.
 	Unschedulable bool
-	// StartTime is since when its containers run, if it has not become ready yet. Zero otherwise.
+	// StartTime is since when its containers run or fail to start, if it has not become ready yet. Zero otherwise.
 	StartTime time.Time
-	// Crashes is how often a container has ended, if it last ended with an error. RestartTime is since when it runs again.
-	Crashes     int32
-	RestartTime time.Time
 	// Trouble is why it is not ready, or empty if unknown. InitContainer names the one that still runs, which is no trouble.
 	Trouble, InitContainer string
-	// Crash describes a container that ended with an error, with its termination message. It is empty if there is none.
-	Crash string
+	// PendingProbe says which probe a starting Pod has yet to pass, or is empty.
+	PendingProbe string
 	// Images that its containers run, by container: as the Pod names them if that has a
 	// digest, or else as the kubelet reports them. Empty before a container starts.
 	Images map[string]string

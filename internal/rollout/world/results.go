@@ -28,8 +28,15 @@ const (
 	WrongAnswer CheckFault = 1 << iota
 	// Refused: nothing listens on the port, or a firewall rejects the connection.
 	Refused
-	// NoAnswer: the request timed out, or the connection ended without an answer. The network can be the cause.
+	// NoAnswer: the Pod accepted the connection, and did not respond in time.
 	NoAnswer
+	// Closed: the connection ended without a response. A service mesh does that to clients outside the mesh.
+	Closed
+	// Unreachable: the connection was neither accepted nor refused.
+	Unreachable
+
+	// Silence are the faults that the network can cause before a Pod has any traffic.
+	Silence = NoAnswer | Closed | Unreachable
 )
 
 // CheckResult is the current result of a run.
@@ -48,11 +55,10 @@ type CheckResult struct {
 	Failures int32
 	// AllPodsFail is true if an afterSwitch check has failed, and no Pod of its workload passed its last round.
 	AllPodsFail bool
-	// Unreachable is Refused or NoAnswer if that is the reason of the state, and 0 otherwise.
+	// Unreachable is the fault that has caused the state, unless that is WrongAnswer. It is 0 otherwise.
 	Unreachable CheckFault
-	// UnreachedSince is since when each round has missed a Pod that does not even refuse a connection, or zero. The previous
-	// revision can pass in spite of such a Pod.
-	UnreachedSince time.Time
+	// MissesPod is true if a Pod was Unreachable in the last round.
+	MissesPod bool
 	// PassedFrom and PassedUntil are the last time span in which the state was Passed. PassedUntil is zero while it lasts.
 	PassedFrom, PassedUntil time.Time
 	// Pod is the Pod that caused the last failure, or empty.
@@ -79,6 +85,7 @@ func (r CheckResult) WithoutFailures() CheckResult {
 	r.Failures = 0
 	r.Unreachable = 0
 	r.AllPodsFail = false
+	r.MissesPod = false
 	if r.State != v1alpha1.CheckPassed {
 		r.State = v1alpha1.CheckRunning
 		r.Message = "Kubernetes stopped Pod " + r.Pod + " during the check"
@@ -90,7 +97,7 @@ func (r CheckResult) WithoutFailures() CheckResult {
 //
 //guard:i11
 func (w *World) CheckedPodWasStopped(r CheckResult) bool {
-	runs := func(pod Pod) bool { return pod.Name == r.Pod && !pod.Terminating && (pod.Ready || pod.Failed) }
+	runs := func(pod Pod) bool { return pod.Name == r.Pod && !pod.Terminating && (pod.Ready || pod.HasFailed()) }
 	return r.Pod != "" && Find(w.Instances, func(d *Instance) bool { return slices.ContainsFunc(d.Pods, runs) }) == nil
 }
 

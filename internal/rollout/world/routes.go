@@ -187,6 +187,9 @@ func (s *Service) Selects(target *v1alpha1.RevisionStatus) bool {
 	if s.Workload == "" && !s.Unrouted {
 		return false
 	}
+	if s.Color != "" && s.Revision != target.Label() {
+		return false
+	}
 	return v1alpha1.HasService(target.Services, s.Name) && s.Slot() == target.SlotBehind(s.Name)
 }
 

@@ -38,6 +38,8 @@ type Service struct {
 	Selector             map[string]string
 	// Color that it selects, or Adopted if it selects the adopted Deployment, or empty.
 	Color v1alpha1.Color
+	// Revision is the v1alpha1.RevisionLabel in its selector, or empty.
+	Revision string
 	// Workload is the workload whose slot it selects, or empty.
 	Workload string
 	// SelectsBothColors is true when it selects both colors (spec.overlapSeconds).
@@ -351,6 +353,9 @@ func (w *World) MatchesCandidate(selector, by map[string]string) bool {
 		v1alpha1.RevisionLabel: w.RevisionHash,
 		v1alpha1.RoutableLabel: "true",
 	})
+	if selector[v1alpha1.ColorLabel] != "" { // A Service that selects a color occupies it, whichever revision it names.
+		own[v1alpha1.RevisionLabel] = selector[v1alpha1.RevisionLabel]
+	}
 	return slices.ContainsFunc([]v1alpha1.Color{v1alpha1.Blue, v1alpha1.Green}, func(c v1alpha1.Color) bool {
 		return SelectorMatches(selector, labels.Merge(own, labels.Set{v1alpha1.ColorLabel: string(c)}))
 	})

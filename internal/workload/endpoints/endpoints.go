@@ -58,7 +58,7 @@ func Verify(status *v1alpha1.ReleaseStatus, services []Service, pods []Pod) (fin
 		if state == v1alpha1.ContentPromoted || state == v1alpha1.ContentApproved {
 			continue
 		}
-		i := slices.IndexFunc(services, func(svc Service) bool { return svc.selects(pod.Slot) && svc.isAccountable(status) })
+		i := slices.IndexFunc(services, func(svc Service) bool { return svc.selects(pod) && svc.isAccountable(status) })
 		if i < 0 {
 			continue
 		}
@@ -83,11 +83,14 @@ func (s Service) slot() v1alpha1.Slot { return v1alpha1.SlotOf(v1alpha1.Deployme
 func (s Service) overlaps() bool { return s.Selector[v1alpha1.RoutableLabel] != "" }
 
 //guard:i25
-func (s Service) selects(slot v1alpha1.Slot) bool {
-	if s.overlaps() {
-		return slot.Color != ""
+func (s Service) selects(pod Pod) bool {
+	if revision := s.Selector[v1alpha1.RevisionLabel]; revision != "" && revision != pod.ContentHash {
+		return false
 	}
-	return slot.Workload != "" && slot == s.slot()
+	if s.overlaps() {
+		return pod.Slot.Color != ""
+	}
+	return pod.Slot.Workload != "" && pod.Slot == s.slot()
 }
 
 // isAccountable reports whether the Pods behind the Service are to blame for a mismatch. They are not if a switch is just moving the
@@ -104,5 +107,6 @@ func (s Service) isAccountable(status *v1alpha1.ReleaseStatus) bool {
 	case s.overlaps():
 		return sw != nil && sw.OverlapSeconds > 0 && sw.PatchTime != nil
 	}
-	return s.slot() == status.Active.SlotBehind(s.Name)
+	hasRightRevision := slices.Contains([]string{"", status.Active.Label()}, s.Selector[v1alpha1.RevisionLabel])
+	return hasRightRevision && s.slot() == status.Active.SlotBehind(s.Name)
 }

@@ -175,7 +175,7 @@ func Running(n string) world.Instance {
 
 func BlueService(name string) world.Service {
 	return world.Service{
-		Name: name, Exists: true, Owner: "shop", InIndex: true, Workload: "shop", Color: Blue, Epoch: 1,
+		Name: name, Exists: true, Owner: "shop", InIndex: true, Workload: "shop", Color: Blue, Revision: "r1", Epoch: 1,
 		Endpoints: world.Endpoints{Blue: 3}, Preview: world.Preview{Name: name + "-preview"},
 	}
 }
@@ -288,7 +288,7 @@ func BlueForeign(p *Case) { p.Blue.Foreign = true }
 
 func BlueChanged(p *Case) { p.Blue.TemplateHash = "changed" }
 
-func BlueDown(p *Case) { BlueEvicted(p); p.Blue.Pods[0].Failed = true }
+func BlueDown(p *Case) { BlueEvicted(p); p.Blue.Pods[0].Faults = FailedProbe }
 
 func BlueEvicted(p *Case) {
 	p.Blue.Ready, p.Blue.Available = 0, 0
@@ -347,7 +347,11 @@ func AsRepair(p *Case) { p.Status.Switch.Reason = v1alpha1.SwitchRepair }
 
 func AsRollback(p *Case) { p.Status.Switch.Reason = v1alpha1.SwitchRollback }
 
-func ShopSwitched(p *Case) { p.Services[0].Color, p.Services[0].Epoch = Green, 2 }
+func ShopSwitched(p *Case) {
+	p.Services[0].Color = Green
+	p.Services[0].Revision = "r2"
+	p.Services[0].Epoch = 2
+}
 
 // EndpointsLag records a switch from green to blue that waits for the endpoints.
 func EndpointsLag(p *Case) {
@@ -371,3 +375,11 @@ func WithCopy(p *Case) {
 }
 
 func ForeignCopy(p *Case) { WithCopy(p); p.Copies[0].Foreign = true }
+
+// FailedProbe are the faults of a Pod whose readiness probe fails.
+var FailedProbe = []world.Fault{{Container: "app", Cause: "The readiness probe failed in container app"}}
+
+// Crashed returns the faults of a Pod whose container waits for its restart.
+func Crashed(exits int32) []world.Fault {
+	return []world.Fault{{Container: "app", Cause: "Container app ended with exit code 1", Exits: exits, ExitCode: 1}}
+}

@@ -1,0 +1,216 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package caches
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/utils/ptr"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/rollout/world"
+)
+
+const (
+	reasonOOMKilled = "OOMKilled"
+	// maxFaults limits the memory of a cached Pod.
+	maxFaults = 4
+)
+
+// Faults returns the latest fault of each container, those that are not over first. Nothing is the fault of a Pod that is deleted or
+// disrupted, or whose node is lost or has rebooted.
+//
+//guard:i11
+func Faults(p *corev1.Pod) (faults []world.Fault) {
+	if isFromCache(p) {
+		if encoded := p.Annotations[faultsKey]; encoded != "" {
+			_ = json.Unmarshal([]byte(encoded), &faults) // TrimPod has written it
+		}
+		return faults
+	}
+	if evicted := evictionByOwnFault(p); !evicted.IsZero() {
+		why := cmp.Or(shortenToLine(p.Status.Message, maxCrashBytes/2), "its events say which limit it has exceeded")
+		return []world.Fault{{Cause: fmt.Sprintf("The kubelet evicted Pod %s: %s", p.Name, why), ExitTime: evicted, IsOver: true}}
+	}
+	if !shouldRun(p) || p.Labels[v1alpha1.JobLabel] != "" {
+		return nil
+	}
+
+	var over []world.Fault
+	for _, s := range slices.Concat(p.Status.InitContainerStatuses, p.Status.ContainerStatuses) {
+		exit := lastExit(p, s)
+		switch {
+		case failsReadinessProbe(p, s):
+			cause := fmt.Sprintf("The readiness probe failed in container %s of Pod %s", s.Name, p.Name)
+			faults = append(faults, world.Fault{Container: s.Name, Cause: cause})
+		case exit != nil && s.Ready:
+			over = append(over, faultOfExit(p, s, exit))
+		case exit != nil:
+			faults = append(faults, faultOfExit(p, s, exit))
+		}
+	}
+	faults = append(faults, over...)
+	return faults[:min(len(faults), maxFaults)]
+}
+
+func shouldRun(p *corev1.Pod) bool {
+	hasEnded := p.Status.Phase == corev1.PodFailed || p.Status.Phase == corev1.PodSucceeded
+	return !hasEnded && p.DeletionTimestamp == nil && !hasCondition(p, corev1.DisruptionTarget) && !IsOnLostNode(p)
+}
+
+// lastExit returns how a container last exited, unless it is an init container that has completed.
+//
+//guard:i11
+func lastExit(p *corev1.Pod, s corev1.ContainerStatus) *corev1.ContainerStateTerminated {
+	exit := cmp.Or(s.State.Terminated, s.LastTerminationState.Terminated)
+	if exit == nil || strings.HasSuffix(exit.Reason, "Unknown") { // after a reboot, the reason is unknown
+		return nil
+	}
+	if exit.ExitCode == 0 && runsToCompletion(p, s.Name) {
+		return nil
+	}
+	return exit
+}
+
+// failsReadinessProbe reports whether a running container has been ready. It has if the Pod became unready after the container's
+// start. A restart changes both at nearly the same time.
+//
+//guard:i11
+func failsReadinessProbe(p *corev1.Pod, s corev1.ContainerStatus) bool {
+	if s.Ready || s.State.Running == nil || hasCondition(p, corev1.PodReady) {
+		return false
+	}
+	start := s.State.Running.StartedAt.Time
+	if lastExit(p, s) != nil {
+		start = start.Add(statusDelay)
+	}
+	return start.Before(transitionTime(p, corev1.PodReady).Time)
+}
+
+// statusDelay is how long the kubelet can take to report a restart.
+const statusDelay = 2 * time.Second
+
+func transitionTime(p *corev1.Pod, kind corev1.PodConditionType) metav1.Time {
+	for _, c := range p.Status.Conditions {
+		if c.Type == kind {
+			return c.LastTransitionTime
+		}
+	}
+	return metav1.Time{}
+}
+
+//guard:i11
+func faultOfExit(p *corev1.Pod, s corev1.ContainerStatus, exit *corev1.ContainerStateTerminated) world.Fault {
+	fault := world.Fault{
+		Container: s.Name,
+		Cause:     fmt.Sprintf("Container %s of Pod %s ended with exit code %d", s.Name, p.Name, exit.ExitCode),
+		Exits:     s.RestartCount + 1,
+		ExitCode:  exit.ExitCode,
+		RunTime:   exit.StartedAt.UTC(),
+		ExitTime:  exit.FinishedAt.UTC(),
+		IsOver:    s.Ready,
+	}
+	if running := s.State.Running; running != nil {
+		fault.Exits = max(1, s.RestartCount)
+		fault.RestartTime = running.StartedAt.UTC()
+	}
+
+	container := containerNamed(p, s.Name)
+	// The kubelet sends SIGTERM and then SIGKILL, and reports a failed liveness probe only in an event.
+	mayHaveBeenKilled := slices.Contains([]int32{0, 137, 143}, exit.ExitCode)
+	switch {
+	case exit.Reason == reasonOOMKilled:
+		fault.Cause += " (OOMKilled)"
+	case mayHaveBeenKilled && container.LivenessProbe != nil:
+		fault.Details = fmt.Sprintf("Its liveness probe may have failed: kubectl events -n %s --for pod/%s", p.Namespace, p.Name)
+	case exit.ExitCode != 0 && container.TerminationMessagePolicy != corev1.TerminationMessageFallbackToLogsOnError:
+		fault.Details = "To see its last log lines here, set terminationMessagePolicy: FallbackToLogsOnError"
+	}
+	if exit.Message != "" {
+		fault.Details = "Its termination message: " + shortenToLine(exit.Message, maxCrashBytes)
+	}
+	return fault
+}
+
+func containerNamed(p *corev1.Pod, name string) corev1.Container {
+	hasName := func(c *corev1.Container) bool { return c.Name == name }
+	return *cmp.Or(world.Find(p.Spec.Containers, hasName), world.Find(p.Spec.InitContainers, hasName), &corev1.Container{})
+}
+
+// StartTime returns since when a Pod that has never been ready counts against the progress deadline: since its containers run, or
+// since it was scheduled if one cannot start. It is nil while the Pod waits for a node, a volume or a download, and if it has failed.
+//
+//guard:i11
+func StartTime(p *corev1.Pod) (started *metav1.Time) {
+	if isFromCache(p) {
+		return p.Status.StartTime
+	}
+	hasFailed := world.Pod{Faults: Faults(p)}.HasFailed()
+	if !shouldRun(p) || hasFailed || hasCondition(p, corev1.PodReady) || hasCondition(p, corev1.ContainersReady) {
+		return nil
+	}
+	for _, s := range slices.Concat(p.Status.InitContainerStatuses, p.Status.ContainerStatuses) {
+		if scheduled := transitionTime(p, corev1.PodScheduled); cannotStart(s) && s.RestartCount == 0 && !scheduled.IsZero() {
+			return &scheduled
+		}
+		if running := s.State.Running; !s.Ready && running != nil && (started == nil || started.Before(&running.StartedAt)) {
+			started = &running.StartedAt
+		}
+	}
+	return started.DeepCopy()
+}
+
+// cannotStart is true for reasons such as ImagePullBackOff and CreateContainerConfigError.
+func cannotStart(s corev1.ContainerStatus) bool {
+	return s.State.Waiting != nil && !slices.Contains([]string{"", "ContainerCreating", "PodInitializing"}, s.State.Waiting.Reason)
+}
+
+// PendingProbe says which probe a running container has not passed, or is empty.
+func PendingProbe(p *corev1.Pod) string {
+	if isFromCache(p) {
+		return p.Annotations[probeKey]
+	}
+	for _, s := range p.Status.ContainerStatuses {
+		switch container := containerNamed(p, s.Name); {
+		case s.Ready || s.State.Running == nil:
+		case container.StartupProbe != nil && !ptr.Deref(s.Started, false):
+			return fmt.Sprintf("its container %s has not passed its startup probe (Pod %s)", s.Name, p.Name)
+		case container.ReadinessProbe != nil:
+			return fmt.Sprintf("its container %s has not passed its readiness probe (Pod %s)", s.Name, p.Name)
+		}
+	}
+	return ""
+}
+
+// evictionByOwnFault returns when the kubelet ended a Pod of a Deployment for exceeding one of its own limits, such as the size of
+// an emptyDir. It is zero for any other Pod.
+//
+// If the containers exit with 0, such a Pod has no reason (kubernetes/kubernetes#120182). So each end counts, except that of a
+// Pod which was deleted, disrupted, or refused by its node.
+//
+//guard:i11
+func evictionByOwnFault(p *corev1.Pod) time.Time {
+	hasEnded := p.Status.Phase == corev1.PodFailed || p.Status.Phase == corev1.PodSucceeded
+	wasDisrupted := p.DeletionTimestamp != nil || hasCondition(p, corev1.DisruptionTarget)
+	nodeIsTheCause := (p.Status.Reason != "" && p.Status.Reason != "Evicted") || strings.Contains(p.Status.Message, "The node ")
+	if !hasEnded || wasDisrupted || nodeIsTheCause || p.Spec.RestartPolicy != corev1.RestartPolicyAlways {
+		return time.Time{}
+	}
+	for _, c := range p.Status.Conditions {
+		if c.Type == corev1.PodReady && c.Status == corev1.ConditionFalse {
+			return c.LastTransitionTime.UTC()
+		}
+	}
+	return time.Time{}
+}
+
+// maxCrashBytes is how much of a termination message a rollback keeps.
+const maxCrashBytes = 1024
