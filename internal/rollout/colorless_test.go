@@ -12,6 +12,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/rollout/internal/stagetest"
 	"github.com/countersign/countersign/internal/rollout/world"
 )
 
@@ -77,10 +78,10 @@ func TestAnEarlierRequestToUndoWaitsForTheRestOfAnApply(t *testing.T) {
 
 func TestACrashingWorkerRollsBackAReleaseWithoutServices(t *testing.T) {
 	w := stableWithParts(t, onlyParts)
-	w.parts.ails["v2"] = func(pod *world.Pod) { pod.Ready, pod.Failed, pod.Crashes = false, true, 3 }
+	w.parts.ails["v2"] = func(pod *world.Pod) { pod.Ready, pod.Faults = false, stagetest.Crashed(3) }
 	w.promoteParts("v2")
 	w.wantsStarts("mail v2, invoices v2, mail v1, invoices v1")
-	w.wantsStalled(v1alpha1.ReasonRolledBack, "of worker mail")
+	w.wantsStalled(v1alpha1.ReasonRolledBack, "Container app ended with exit code 1")
 }
 
 func TestAReleaseWithoutServicesWaitsForTheGuards(t *testing.T) {

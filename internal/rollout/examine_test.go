@@ -147,7 +147,8 @@ func (w *model) permitted(s world.World, d effect.Decision, a effect.Action) {
 			idle(a.Slot.Color)
 		}
 	case effect.Scale:
-		if a.Replicas == 0 && !s.WantsNoPods(a.Slot.Workload) {
+		stopsFailedWorkload := d.Status.Active != nil && d.Status.Active.Stopped != nil && !s.Instance(a.Slot).HasServingPod()
+		if a.Replicas == 0 && !s.WantsNoPods(a.Slot.Workload) && !stopsFailedWorkload {
 			idle(a.Slot.Color)
 		}
 	case effect.Restart:

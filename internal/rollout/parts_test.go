@@ -16,6 +16,7 @@ import (
 	"github.com/countersign/countersign/internal/revision"
 	"github.com/countersign/countersign/internal/revision/configcopy"
 	"github.com/countersign/countersign/internal/rollout/effect"
+	"github.com/countersign/countersign/internal/rollout/internal/stagetest"
 	"github.com/countersign/countersign/internal/rollout/world"
 	"github.com/countersign/countersign/internal/workload/restart"
 )
@@ -219,14 +220,17 @@ func TestAWorkerFailsTheRevision(t *testing.T) {
 		after time.Duration
 	}{
 		"a crash loop without a probe": {func(pod *world.Pod, since time.Time) {
-			pod.Crashes = 3
-			pod.RestartTime = since.Add(time.Second)
+			pod.Faults = restarted(2, since.Add(time.Second))
 		}, 0},
-		"a probe that fails":           {func(pod *world.Pod, _ time.Time) { pod.Ready, pod.Failed = false, true }, 15 * time.Second},
-		"a Pod that never gets ready":  {func(pod *world.Pod, since time.Time) { pod.Ready, pod.StartTime = false, since }, 600 * time.Second},
-		"an image that does not exist": {func(pod *world.Pod, _ time.Time) { pod.Ready, pod.Trouble = false, "it cannot pull" }, 600 * time.Second},
-		"no node has room":             {func(pod *world.Pod, _ time.Time) { pod.Ready, pod.Unschedulable = false, true }, -1},
-		"Kubernetes evicts its Pods":   {func(pod *world.Pod, _ time.Time) { pod.Ready, pod.Terminating = false, true }, -1},
+		"a probe that fails":          {func(pod *world.Pod, _ time.Time) { pod.Ready, pod.Faults = false, stagetest.FailedProbe }, 0},
+		"a Pod that never gets ready": {func(pod *world.Pod, since time.Time) { pod.Ready, pod.StartTime = false, since }, 600 * time.Second},
+		"an image that does not exist": {func(pod *world.Pod, since time.Time) {
+			pod.Ready = false
+			pod.StartTime = since
+			pod.Trouble = "it cannot pull"
+		}, 600 * time.Second},
+		"no node has room":           {func(pod *world.Pod, _ time.Time) { pod.Ready, pod.Unschedulable = false, true }, -1},
+		"Kubernetes evicts its Pods": {func(pod *world.Pod, _ time.Time) { pod.Ready, pod.Terminating = false, true }, -1},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := stableWithParts(t)
@@ -249,13 +253,13 @@ func TestAWorkerFailsTheRevision(t *testing.T) {
 			}
 			w.wantsTraffic(blue)
 			w.wantsStarts("mail v2, invoices v2, mail v1, invoices v1")
-			w.wantsStalled(v1alpha1.ReasonRolledBack, "of worker mail")
+			w.wantsStalled(v1alpha1.ReasonRolledBack, w.rel.Status.RolledBack.Evidence.Message)
 		})
 	}
 }
 
 func TestARollbackThatCannotHelpAWorkerDoesNotHappen(t *testing.T) {
-	crashes := func(pod *world.Pod) { pod.Ready, pod.Failed, pod.Crashes = false, true, 5 }
+	crashes := func(pod *world.Pod) { pod.Ready, pod.Faults = false, stagetest.Crashed(5) }
 	for name, next := range map[string]func(*model){
 		"it is unchanged":  func(w *model) { w.release("v2") },
 		"it failed before": func(w *model) { w.releaseParts("v2") },
@@ -273,12 +277,12 @@ func TestARollbackThatCannotHelpAWorkerDoesNotHappen(t *testing.T) {
 	}
 }
 
-func TestOneCrashOnlyDelaysTheObservation(t *testing.T) {
+func TestTheFirstRestartOfAWorkerIsTolerated(t *testing.T) {
 	w := stableWithParts(t)
 	since := w.now.Add(collects)
-	w.parts.ails["v2"] = func(pod *world.Pod) { pod.Crashes, pod.RestartTime = 1, since }
+	w.parts.ails["v2"] = func(pod *world.Pod) { pod.Faults = restarted(1, since.Add(time.Second)) }
 	w.releaseParts("v2")
-	w.pass(629 * time.Second)
+	w.pass(599 * time.Second)
 	w.wants(v1alpha1.PhaseObserving)
 	w.pass(time.Second)
 	w.wants(v1alpha1.PhaseStable)
@@ -349,4 +353,12 @@ func TestAWorkerThatStartedEarlyIsReported(t *testing.T) {
 	w.parts.earlyStart = w.now
 	w.run()
 	w.wantsNotice(effect.EventWorkerStartedEarly)
+}
+
+// restarted returns the faults of a Pod that is ready again after a crash.
+func restarted(exits int32, at time.Time) []world.Fault {
+	faults := stagetest.Crashed(exits)
+	faults[0].RestartTime = at
+	faults[0].IsOver = true
+	return faults
 }

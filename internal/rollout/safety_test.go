@@ -52,7 +52,7 @@ func TestRollbackGoesToSomethingBetter(t *testing.T) {
 			w.sick[green] = world.WrongAnswer
 			w.run()
 			w.wantsTraffic(green)
-			w.wantsStalled(v1alpha1.ReasonRollbackImpossible, "A rollback would not help, because the previous revision in blue fails check live")
+			w.wantsStalled(v1alpha1.ReasonRollbackImpossible, "while the previous revision is worse. Check live failed")
 			w.wantsCondition(v1alpha1.ConditionAvailable, metav1.ConditionFalse, v1alpha1.ReasonCheckFailed)
 			delete(w.sick, green)
 			w.run()
@@ -62,17 +62,18 @@ func TestRollbackGoesToSomethingBetter(t *testing.T) {
 			w.pass(time.Second)
 			w.wants(v1alpha1.PhaseStable)
 		},
-		"the operator rolls back as soon as that helps": func(t *testing.T) {
+		"if both revisions keep failing, the new one is the suspect": func(t *testing.T) {
 			w := secondObserved(t, withChecks)
-			w.sick[blue], w.sick[green] = world.WrongAnswer, world.WrongAnswer
+			w.sick[blue] = world.WrongAnswer
+			w.sick[green] = world.WrongAnswer
 			w.run()
-			w.pass(time.Hour)
+			w.pass(119 * time.Second)
 			w.wantsTraffic(green)
-			delete(w.sick, blue)
-			w.run()
-			w.wantsTraffic(green)
-			w.pass(3 * time.Second) // it may recover too
+			w.pass(time.Second)
 			w.wantsTraffic(blue)
+			if message := w.rel.Status.RolledBack.Evidence.Message; !strings.Contains(message, "The cause is uncertain") {
+				t.Errorf("the evidence says %q", message)
+			}
 		},
 		"a previous revision without checks gets those of the active one, leniently": func(t *testing.T) {
 			w := stable(t)
@@ -95,15 +96,16 @@ func TestRollbackGoesToSomethingBetter(t *testing.T) {
 			w.run()
 			w.wantsTraffic(green)
 		},
-		"the previous revision needs capacity": func(t *testing.T) {
+		"one ready Pod of the previous revision is enough": func(t *testing.T) {
 			w := secondObserved(t, withChecks)
-			w.colors[blue].missing, w.sick[green] = 2, world.WrongAnswer
+			w.colors[blue].missing = 3
+			w.colors[blue].starting = w.now
+			w.sick[green] = world.WrongAnswer
 			w.run()
-			w.wantsStalled(v1alpha1.ReasonRollbackImpossible, "has only 1 of 3 ready Pods")
-			w.colors[blue].missing = 1
+			w.wantsStalled(v1alpha1.ReasonRollbackImpossible, "has no ready Pod")
+			w.wantsReplicas(green, 3)
+			w.colors[blue].missing = 2
 			w.run()
-			w.wantsTraffic(green)
-			w.pass(3 * time.Second) // it may recover too
 			w.wantsTraffic(blue)
 		},
 		"a new process asks the previous revision first": func(t *testing.T) {
@@ -125,7 +127,7 @@ func TestRollbackGoesToSomethingBetter(t *testing.T) {
 			w.run()
 			w.askRollback("olga")
 			w.step()
-			if n := w.last.Events[0]; !n.Warning || !strings.Contains(n.Message, "although it fails check live") {
+			if n := w.last.Events[0]; !n.Warning || !strings.Contains(n.Message, "although it is not healthy. Check live failed") {
 				t.Errorf("the event is %+v", n)
 			}
 			w.run()
@@ -139,7 +141,7 @@ func TestRollbackToPodsOfADeadNode(t *testing.T) {
 	requested := func(t *testing.T, changes ...func(*model)) *model {
 		w := secondObserved(t, changes...)
 		w.pass(10 * time.Second)
-		w.previousUnreachedSince = w.now
+		w.sick[blue] = world.Unreachable
 		w.run()
 		w.askRollback("olga")
 		w.run()
@@ -154,35 +156,7 @@ func TestRollbackToPodsOfADeadNode(t *testing.T) {
 		})
 	}
 	scenarios(t, map[string]func(*testing.T){
-		"a request waits until the previous revision answers": func(t *testing.T) {
-			w := requested(t, withChecks)
-			w.pass(70 * time.Second)
-			w.wantsTraffic(green)
-			w.wantsStalled(v1alpha1.ReasonRollbackImpossible, "cannot be reached. Its node may have died")
-			w.previousUnreachedSince = time.Time{}
-			w.run()
-			w.wantsTraffic(blue)
-		},
-		"one slow answer of an active Pod does not end the wait": func(t *testing.T) {
-			w := requested(t, withChecks)
-			w.silentPod = "shop-green-1"
-			w.pass(time.Second)
-			w.pass(time.Second)
-			w.wantsTraffic(green)
-		},
-		"it waits for two minutes at most": func(t *testing.T) {
-			w := requested(t, withChecks)
-			w.pass(2 * time.Minute)
-			w.wantsTraffic(blue)
-		},
-		"it does not wait if the active revision fails, or is silent too": func(t *testing.T) {
-			for _, fault := range []world.CheckFault{world.WrongAnswer, world.NoAnswer} {
-				w := requested(t, withChecks)
-				w.sick[green] = fault
-				w.run()
-				w.wantsTraffic(blue)
-			}
-		},
+		"a request does not wait for unreachable Pods": func(t *testing.T) { requested(t, withChecks).wantsTraffic(blue) },
 		"without checks, it is carried out, and the lost Pods are replaced": func(t *testing.T) {
 			w := requested(t)
 			w.wantsTraffic(blue)
@@ -191,9 +165,9 @@ func TestRollbackToPodsOfADeadNode(t *testing.T) {
 				t.Error("the lost Pod stays")
 			}
 		},
-		"a node that dies later is left to Kubernetes": func(t *testing.T) {
+		"a node that dies after the observation is left to Kubernetes": func(t *testing.T) {
 			w := requested(t)
-			w.pass(2 * time.Minute)
+			w.pass(10 * time.Minute)
 			if deletesLostPod(w) {
 				t.Error("the operator deletes the lost Pod")
 			}
@@ -223,11 +197,12 @@ func TestOnlyFailuresOfTheRevisionCount(t *testing.T) {
 			w.pass(599 * time.Second)
 			w.wantsTraffic(green)
 			w.wantsReady(metav1.ConditionFalse, v1alpha1.ReasonUnavailable)
-			w.pass(time.Second)
-			w.wantsTraffic(blue)
+			w.pass(time.Hour)
+			w.wantsTraffic(green)
+			w.wants(v1alpha1.PhaseObserving)
 		},
 		"a blind operator moves no traffic, blames nobody and counts no time": func(t *testing.T) {
-			for _, fault := range []world.CheckFault{world.NoAnswer, world.Refused} {
+			for _, fault := range []world.CheckFault{world.Unreachable, world.Closed, world.Refused} {
 				w := secondObserved(t, withChecks)
 				w.pass(100 * time.Second)
 				w.sick[blue], w.sick[green] = fault, fault
@@ -246,7 +221,7 @@ func TestOnlyFailuresOfTheRevisionCount(t *testing.T) {
 		},
 		"it still rolls back if Kubernetes reports the failure": func(t *testing.T) {
 			w := secondObserved(t, withChecks)
-			w.sick[blue], w.sick[green] = world.NoAnswer, world.NoAnswer
+			w.sick[blue], w.sick[green] = world.Unreachable, world.Unreachable
 			w.run()
 			w.colors[green].missing = 3
 			w.run()
@@ -254,7 +229,7 @@ func TestOnlyFailuresOfTheRevisionCount(t *testing.T) {
 		},
 		"without a previous revision, only a refusal is a failure": func(t *testing.T) {
 			w := observing(t, withChecks)
-			w.sick[blue] = world.NoAnswer
+			w.sick[blue] = world.Closed
 			w.run()
 			w.wantsStalled(v1alpha1.ReasonChecksUnreachable, "cannot see")
 			w.sick[blue] = world.Refused
@@ -713,25 +688,6 @@ func TestFailedReadShowsInTheStatus(t *testing.T) {
 
 func TestOnCallSeesWhatToDo(t *testing.T) {
 	scenarios(t, map[string]func(*testing.T){
-		"a fix reaches the open connections of a broken revision": func(t *testing.T) {
-			w := stable(t, withChecks)
-			w.sick[blue] = world.WrongAnswer
-			w.release("v2")
-			w.did, w.reported = nil, nil
-			w.pass(9 * time.Second)
-			w.wantsActions()
-			w.wantsNoNotice(effect.EventPreviousUnhealthy)
-			w.pass(5 * time.Minute)
-			w.wantsActions("DeletePod shop-blue-0", "DeletePod shop-blue-1", "DeletePod shop-blue-2")
-			w.wantsNotice(effect.EventPreviousUnhealthy)
-		},
-		"a previous revision that fails later keeps its Pods": func(t *testing.T) {
-			w := secondObserved(t, withChecks)
-			w.sick[blue] = world.WrongAnswer
-			w.run()
-			w.pass(5 * time.Minute)
-			w.wantsActions()
-		},
 		"no active Pod can start": func(t *testing.T) {
 			w := secondObserved(t)
 			w.colors[green].waiting, w.colors[green].trouble = true, "its Pod cannot be scheduled"
@@ -792,7 +748,7 @@ func TestSharedOutage(t *testing.T) {
 		w.run()
 		w.pass(12 * time.Second)
 		w.wantsTraffic(green)
-		w.wantsStalled(v1alpha1.ReasonRollbackImpossible, "has just recovered")
+		w.wantsStalled(v1alpha1.ReasonRollbackImpossible, "the cause may be shared")
 		return w
 	}
 	scenarios(t, map[string]func(*testing.T){
@@ -801,6 +757,7 @@ func TestSharedOutage(t *testing.T) {
 			w.colors[green].missing = 0
 			w.run()
 			w.wantsReady(metav1.ConditionTrue, v1alpha1.ReasonServing)
+			w.pass(time.Second)
 			w.colors[green].missing = 3
 			w.run()
 			w.wantsTraffic(blue)
@@ -810,7 +767,7 @@ func TestSharedOutage(t *testing.T) {
 			w.sick[blue], w.colors[green].missing = world.WrongAnswer, 3
 			w.run()
 			w.wantsTraffic(green)
-			w.wantsStalled(v1alpha1.ReasonRollbackImpossible, "fails check readinessProbe")
+			w.wantsStalled(v1alpha1.ReasonRollbackImpossible, "the cause may be shared")
 		},
 		"it crashes the active Pods, and the previous Pods only answer with errors": func(t *testing.T) {
 			w := secondObserved(t, withReadinessProbe)
@@ -822,10 +779,10 @@ func TestSharedOutage(t *testing.T) {
 			w := secondObserved(t, withChecks)
 			w.colors[blue].missing, w.colors[green].missing = 3, 3
 			w.run()
-			w.colors[blue].missing, w.sick[blue] = 0, world.NoAnswer
+			w.colors[blue].missing, w.sick[blue] = 0, world.Unreachable
 			w.run()
 			w.wantsTraffic(green)
-			w.wantsStalled(v1alpha1.ReasonRollbackImpossible, "has just recovered")
+			w.wantsStalled(v1alpha1.ReasonRollbackImpossible, "the cause may be shared")
 			w.pass(15 * time.Second)
 			w.wantsTraffic(blue)
 		},
@@ -856,5 +813,80 @@ func TestPodsThatAnswerNothingWellEndWithoutTheDefaultDelay(t *testing.T) {
 		w.wantsReplicas(green, 3)
 		w.pass(time.Second)
 		w.wantsReplicas(green, wantPods)
+	}
+}
+
+func TestAFailedWorkloadReleasesWhatItsRollbackNeeds(t *testing.T) {
+	bothDown := func(t *testing.T) *model {
+		w := secondObserved(t, withReadinessProbe)
+		w.colors[blue].missing = 3
+		w.colors[green].missing = 3
+		w.run()
+		w.wantsReplicas(green, 3)
+		return w
+	}
+	for name, decide := range map[string]func(*model){
+		"automatic": func(w *model) { w.pass(2 * time.Minute) },
+		"requested": func(w *model) { w.askRollback("olga"); w.run() },
+	} {
+		t.Run(name+", and the target recovers", func(t *testing.T) {
+			w := bothDown(t)
+			decide(w)
+			w.pass(time.Minute)
+			w.wantsReplicas(green, 0)
+			w.wantsTraffic(green)
+			w.colors[blue].missing = 2
+			w.run()
+			w.wantsTraffic(blue)
+			w.wantsReplicas(green, 0)
+			if evidence := w.rel.Status.RolledBack.Evidence; !strings.Contains(evidence.Crash, "readiness probe failed") {
+				t.Errorf("the cause is lost: %+v", evidence)
+			}
+		})
+		t.Run(name+", and it does not", func(t *testing.T) {
+			w := bothDown(t)
+			decide(w)
+			w.pass(10 * time.Minute)
+			w.wantsReplicas(green, 3)
+		})
+	}
+	t.Run("the request is withdrawn", func(t *testing.T) {
+		w := bothDown(t)
+		w.askRollback("olga")
+		w.run()
+		w.ask(v1alpha1.RollbackAnnotation, "", "")
+		w.run()
+		w.wantsReplicas(green, 3)
+	})
+}
+
+func TestNoSwitchWaitsForADrainingPod(t *testing.T) {
+	for name, row := range map[string]struct {
+		overlapSeconds            int32
+		hasSameLabel, keepsLabels bool
+	}{
+		"of another revision":                   {keepsLabels: true},
+		"with the same label and another image": {hasSameLabel: true},
+		"during an overlap":                     {overlapSeconds: 20},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := awaiting(t, func(w *model) { w.rel.Spec.OverlapSeconds = row.overlapSeconds })
+			w.drain(green, "earlier")
+			pod := &w.colors[green].leftovers[0]
+			pod.IsRoutable = true
+			if row.hasSameLabel {
+				pod.RevisionHash = w.colors[green].revision
+				pod.Images = map[string]string{"app": "app@sha256:other"}
+			}
+			w.approve("bob")
+			w.run()
+			if got := w.rel.Status.Switch; got.To.Color != green || got.OverlapSeconds != row.overlapSeconds {
+				t.Errorf("the last switch is %+v", got)
+			}
+			if slices.Contains(w.did, "UnroutePod") == row.keepsLabels {
+				t.Errorf("the actions are %q", w.did)
+			}
+			w.wantsTerminated()
+		})
 	}
 }

@@ -698,8 +698,8 @@ spec:
                   rule: has(self.min) || has(self.max)
               readinessProbe:
                 description: |-
-                  readinessProbe, if true, sends the request of the Pods' own readiness probe. If that probe runs a command, or if
-                  there is none, the check connects to the first port of the Pods. Defaults to false.
+                  readinessProbe, if true, takes the kubelet's verdict on the Pods' readiness probe, and sends no request. Without
+                  such a probe, the check connects to the first port of the Pods. Defaults to false.
                 type: boolean
               stage:
                 description: |-

@@ -115,7 +115,7 @@ spec:
                           description: |-
                             failureThreshold is the number of runs that must fail, without a successful run
                             between them, before the check fails. Defaults to 3. Unless you raise this field or periodSeconds, an afterSwitch check
-                            also fails if all Pods answer wrongly for 3 seconds while the previous Pods answer well.
+                            also fails if all Pods answer wrongly for 3 seconds.
                           format: int32
                           maximum: 100
                           minimum: 1
@@ -603,8 +603,8 @@ spec:
                             rule: has(self.min) || has(self.max)
                         readinessProbe:
                           description: |-
-                            readinessProbe, if true, sends the request of the Pods' own readiness probe. If that probe runs a command, or if
-                            there is none, the check connects to the first port of the Pods. Defaults to false.
+                            readinessProbe, if true, takes the kubelet's verdict on the Pods' readiness probe, and sends no request. Without
+                            such a probe, the check connects to the first port of the Pods. Defaults to false.
                           type: boolean
                         successThreshold:
                           default: 1
@@ -714,7 +714,7 @@ spec:
                           description: |-
                             failureThreshold is the number of runs that must fail, without a successful run
                             between them, before the check fails. Defaults to 3. Unless you raise this field or periodSeconds, an afterSwitch check
-                            also fails if all Pods answer wrongly for 3 seconds while the previous Pods answer well.
+                            also fails if all Pods answer wrongly for 3 seconds.
                           format: int32
                           maximum: 100
                           minimum: 1
@@ -1202,8 +1202,8 @@ spec:
                             rule: has(self.min) || has(self.max)
                         readinessProbe:
                           description: |-
-                            readinessProbe, if true, sends the request of the Pods' own readiness probe. If that probe runs a command, or if
-                            there is none, the check connects to the first port of the Pods. Defaults to false.
+                            readinessProbe, if true, takes the kubelet's verdict on the Pods' readiness probe, and sends no request. Without
+                            such a probe, the check connects to the first port of the Pods. Defaults to false.
                           type: boolean
                         successThreshold:
                           default: 1
@@ -1397,7 +1397,8 @@ spec:
                   keepPreviousPods keeps the Pods of the previous revision after a promotion. By default, the
                   operator replaces them one at a time, a minute after the switch, so that clients with open
                   connections move to the new revision. That runs the init containers of the previous revision
-                  again. Set it if those must not run after a promotion. Defaults to false.
+                  again. Set it if those must not run after a promotion. After an irreversible revision, the
+                  default is to terminate them without replacement. Defaults to false.
                 type: boolean
               minReadySeconds:
                 description: |-
@@ -1457,10 +1458,9 @@ spec:
               readinessGraceSeconds:
                 default: 15
                 description: |-
-                  readinessGraceSeconds is the number of seconds for which some Pods of the active
-                  color may be unready during the observation. After that, the operator rolls back.
-                  It rolls back immediately if no other Pod is ready. Evicted and starting Pods do not
-                  count. Defaults to 15.
+                  readinessGraceSeconds is the total number of seconds for which some active Pods may fail during the
+                  observation. After that, the operator rolls back. It rolls back immediately if a workload has no
+                  healthy Pod left. Evicted and starting Pods do not count. Defaults to 15.
                 format: int32
                 maximum: 3600
                 minimum: 0
@@ -1819,6 +1819,11 @@ spec:
                     items:
                       type: string
                     type: array
+                  automaticRollback:
+                    description: |-
+                      automaticRollback says whether a failure would be rolled back: Possible, Irreversible, NoTarget or TargetUnhealthy.
+                      Unset after the observation.
+                    type: string
                   breakGlassID:
                     description: |-
                       breakGlassID identifies the use of break-glass that promoted the revision. Unset if it had
@@ -1894,6 +1899,12 @@ spec:
                       hasUnknownAuthor is true if the author of one of these changes is unknown.
                       Internal: a later version can change this field.
                     type: boolean
+                  health:
+                    description: |-
+                      health records earlier failures of both revisions during the observation.
+                      Internal: a later version can change this field.
+                    type: object
+                    x-kubernetes-preserve-unknown-fields: true
                   idleColor:
                     description: |-
                       idleColor is Lent if a candidate has taken the color of the previous revision, while this revision had no Pods to observe.
@@ -1959,6 +1970,11 @@ spec:
                       Internal: a later version can change this field.
                     format: int32
                     type: integer
+                  podLabel:
+                    description: |-
+                      podLabel is the label countersign.dev/revision of the Pods, if an earlier Release has created them. Defaults to revisionHash.
+                      Internal: a later version can change this field.
+                    type: string
                   portHashes:
                     description: |-
                       portHashes has a hash of the ports with which the operator routed each of these Services. If somebody
@@ -2082,18 +2098,6 @@ spec:
                       servicesToReclaim lists the Services of a restored revision that the rolled-back one had removed, with their approved ports.
                       Internal: a later version can change this field.
                     x-kubernetes-preserve-unknown-fields: true
-                  sharedOutage:
-                    description: |-
-                      sharedOutage is set if the previous revision has failed too, until this revision recovers.
-                      Internal: a later version can change this field.
-                    properties:
-                      recoveryDeadline:
-                        description: recoveryDeadline is until when the active revision
-                          may recover too. Unset while the previous revision still
-                          fails.
-                        format: date-time
-                        type: string
-                    type: object
                   shortage:
                     description: |-
                       shortage is set while some Pods of the revision wait for quota, a node or a volume.
@@ -2130,6 +2134,12 @@ spec:
                     description: startTime is when all Services selected the revision.
                     format: date-time
                     type: string
+                  stopped:
+                    description: |-
+                      stopped is set if the operator has scaled failed workloads to zero, so that the target of a rollback can start.
+                      Internal: a later version can change this field.
+                    type: object
+                    x-kubernetes-preserve-unknown-fields: true
                   templateHash:
                     description: |-
                       templateHash identifies the Pod templates of the blue/green Deployments. Empty if there are none.
@@ -2137,8 +2147,7 @@ spec:
                     type: string
                   unreadyTime:
                     description: |-
-                      unreadyTime is since when a Pod of the revision fails during the observation, or none is
-                      ready. Evicted Pods do not fail, and new ones have progressDeadlineSeconds to start.
+                      unreadyTime is when the current failure began, if it counts against readinessGraceSeconds. Unset otherwise.
                       Internal: a later version can change this field.
                     format: date-time
                     type: string
@@ -2464,12 +2473,6 @@ spec:
                           description: name is the name of the Job in the Release's
                             namespace.
                           type: string
-                        previousUnhealthy:
-                          description: |-
-                            previousUnhealthy is true if the previous revision was unhealthy during or after this run.
-                            A failure then causes no rollback. The operator repeats the Job when that revision recovers.
-                            Internal: a later version can change this field.
-                          type: boolean
                         run:
                           description: |-
                             run is the number of this run, from 1. The operator runs a check or step again if the
@@ -2772,7 +2775,7 @@ spec:
                       type: integer
                     failedBefore:
                       description: |-
-                        failedBefore is true if the worker already failed with its earlier content. Its failure then
+                        failedBefore is true if the worker already failed before the promotion. Its failure then
                         causes no rollback.
                         Internal: a later version can change this field.
                       type: boolean
@@ -2799,13 +2802,6 @@ spec:
                     suspended:
                       description: suspended is true if a CronJob starts no Jobs.
                       type: boolean
-                    unreadyTime:
-                      description: |-
-                        unreadyTime is since when the part fails or has no ready Pod during the observation. Unset
-                        otherwise, and while its Pods wait for quota, a node or a volume.
-                        Internal: a later version can change this field.
-                      format: date-time
-                      type: string
                     upToDate:
                       description: |-
                         upToDate is true when the object has the content of the active revision, and a worker has no
@@ -2950,9 +2946,8 @@ spec:
                     description: digest identifies everything that the approvals covered.
                     type: string
                   failed:
-                    description: |-
-                      failed is true if the revision failed while it was active. Only a request rolls back to it, and only
-                      while its Pods run.
+                    description: failed is true if the revision failed while it was
+                      active. It is a rollback target only while its Pods run.
                     type: boolean
                   hasUnknownAuthor:
                     description: |-
@@ -3001,6 +2996,11 @@ spec:
                       Internal: a later version can change this field.
                     format: int32
                     type: integer
+                  podLabel:
+                    description: |-
+                      podLabel is the label countersign.dev/revision of the Pods, if an earlier Release has created them. Defaults to revisionHash.
+                      Internal: a later version can change this field.
+                    type: string
                   portHashes:
                     description: |-
                       portHashes has a hash of the ports with which the operator routed each of these Services. If somebody
@@ -3075,13 +3075,6 @@ spec:
                           restart.
                         type: string
                     type: object
-                  restartTime:
-                    description: |-
-                      restartTime is when the operator restarted the Pods, because they have failed a check since the
-                      switch. Unset if it did not.
-                      Internal: a later version can change this field.
-                    format: date-time
-                    type: string
                   revisionHash:
                     description: |-
                       revisionHash identifies the spec and the configuration that the revision was created
@@ -3129,9 +3122,8 @@ spec:
                       Internal: a later version can change this field.
                     type: string
                   unhealthy:
-                    description: |-
-                      unhealthy says why the operator would not roll back to the revision automatically. Unset
-                      if it would, and after the observation.
+                    description: unhealthy says why the revision fails, or cannot
+                      take traffic now. Unset if it is healthy, and after the observation.
                     type: string
                   version:
                     description: version is the tag of the image of the first container,
@@ -3335,9 +3327,8 @@ spec:
                           if the rollback had another cause.
                         type: string
                       crash:
-                        description: crash describes a container that ended with an
-                          error, with its termination message. Unset if there was
-                          none.
+                        description: crash describes a failed container, with its
+                          termination message. Unset if there was none.
                         type: string
                       message:
                         description: message says what failed, or who requested the
@@ -3397,6 +3388,11 @@ spec:
                       Internal: a later version can change this field.
                     format: int32
                     type: integer
+                  podLabel:
+                    description: |-
+                      podLabel is the label countersign.dev/revision of the Pods, if an earlier Release has created them. Defaults to revisionHash.
+                      Internal: a later version can change this field.
+                    type: string
                   portHashes:
                     description: |-
                       portHashes has a hash of the ports with which the operator routed each of these Services. If somebody
@@ -3582,12 +3578,6 @@ spec:
                           description: name is the name of the Job in the Release's
                             namespace.
                           type: string
-                        previousUnhealthy:
-                          description: |-
-                            previousUnhealthy is true if the previous revision was unhealthy during or after this run.
-                            A failure then causes no rollback. The operator repeats the Job when that revision recovers.
-                            Internal: a later version can change this field.
-                          type: boolean
                         run:
                           description: |-
                             run is the number of this run, from 1. The operator runs a check or step again if the

@@ -210,6 +210,8 @@ data:
     jsonPointers:
     - /spec/selector/countersign.dev~1release
     - /spec/selector/countersign.dev~1color
+    - /spec/selector/countersign.dev~1revision
+    - /spec/selector/countersign.dev~1part
     - /spec/selector/countersign.dev~1routable
     jqPathExpressions:
     - select(.metadata.labels["countersign.dev/release"]) | .spec.selector["pod-template-hash"]

@@ -5,143 +5,199 @@ package health
 
 import (
 	"fmt"
-	"slices"
 	"testing"
 	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/util/intstr"
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/internal/rollout/world"
 )
 
-import . "github.com/countersign/countersign/internal/rollout/internal/stagetest"
+var switchTime = time.Date(2026, 11, 24, 12, 0, 0, 0, time.UTC)
 
-const never = "never"
+func at(second int) time.Time { return switchTime.Add(time.Duration(second) * time.Second) }
 
-type row struct {
-	given func(*Case)
-	// withService and withoutService are the expected results of timeToFailure.
-	withService, withoutService string
+// moment has two healthy revisions with two Pods, default probes, a log sidecar, and one HTTP check each.
+type moment struct {
+	second           int
+	active, previous Revision
+	status           *v1alpha1.ActiveStatus
 }
 
-func onePod(changes ...func(*world.Pod)) func(*Case) {
-	return func(p *Case) {
-		for _, change := range changes {
-			change(&p.Blue.Pods[0])
+func (m *moment) during(from, until int) bool { return from <= m.second && m.second < until }
+
+func newRevision(stage v1alpha1.CheckStage) Revision {
+	deployment := &world.Instance{Pods: []world.Pod{{Name: "a", Ready: true}, {Name: "b", Ready: true}}}
+	deployment.Template.Spec.Containers = []corev1.Container{{Name: "logger"}, {
+		Name:           "app",
+		Ports:          []corev1.ContainerPort{{ContainerPort: 8080}},
+		ReadinessProbe: &corev1.Probe{PeriodSeconds: 10, FailureThreshold: 3, TimeoutSeconds: 1},
+	}}
+	return Revision{
+		Workloads: []Workload{{Instance: deployment, HasService: true, TargetPorts: []intstr.IntOrString{intstr.FromInt32(8080)}}},
+		Checks: []Check{{
+			Spec:   v1alpha1.Check{HTTP: &v1alpha1.HTTPCheck{}, PeriodSeconds: 5, FailureThreshold: 3, TimeoutSeconds: 1},
+			Result: world.CheckResult{Stage: stage, Name: "route", State: v1alpha1.CheckPassed, At: switchTime},
+			Tested: deployment,
+		}},
+		Limits: Limits{SwitchTime: switchTime, ProgressDeadlineSeconds: 300, ReadinessGraceSeconds: 15},
+	}
+}
+
+const forever = 1000
+
+// event changes a revision at each moment.
+type event func(*moment, *Revision)
+
+func ofPrevious(e event) event { return func(m *moment, _ *Revision) { e(m, &m.previous) } }
+
+func workload(change func(*Workload)) event {
+	return func(_ *moment, r *Revision) { change(&r.Workloads[0]) }
+}
+
+func pods(count, from, until int, state world.Pod) event {
+	return func(m *moment, r *Revision) {
+		for i := 0; i < count && m.during(from, until); i++ {
+			r.Workloads[0].Pods[i] = state
 		}
 	}
 }
 
-func allPods(changes ...func(*world.Pod)) func(*Case) {
-	return All(onePod(changes...), func(p *Case) { p.Blue.Pods = slices.Repeat(p.Blue.Pods[:1], 3) })
+func probeFails(count, from, until int) event {
+	return pods(count, from, until, world.Pod{Faults: []world.Fault{{Container: "app"}}})
 }
 
-func unready(pod *world.Pod)       { pod.Ready = false }
-func atFault(pod *world.Pod)       { pod.Failed = true }
-func starting(pod *world.Pod)      { pod.StartTime = Ago(100).Time }
-func unschedulable(pod *world.Pod) { pod.Unschedulable = true }
-func terminating(pod *world.Pod)   { pod.Terminating = true }
-func outdated(pod *world.Pod)      { pod.RevisionHash = "r0" }
-func noPods(p *Case)               { p.Blue.Pods = nil }
-
-// crashed describes a Pod that last restarted five seconds ago.
-func crashed(times int32) func(*world.Pod) {
-	return func(pod *world.Pod) {
-		pod.Crashes = times
-		pod.RestartTime = Ago(5).Time
-	}
-}
-
-// timeToFailure judges unchanging Pods at each time that a verdict asks for, and returns when they fail the revision.
-func timeToFailure(t *testing.T, p *Case, subject Subject) string {
-	t.Helper()
-	for {
-		verdict := Judge(p.World, p.Status.Active, subject)
-		switch {
-		case verdict.IsOutage:
-			return "outage " + p.Now.Sub(Noon).String()
-		case verdict.Failure != "":
-			return p.Now.Sub(Noon).String()
-		case verdict.ValidUntil.IsZero():
-			return never
-		case !verdict.ValidUntil.After(p.Now):
-			t.Fatalf("the verdict has already expired: %+v", verdict)
-		}
-		subject.UnreadySince = verdict.UnreadySince
-		p.Now = verdict.ValidUntil.Add(-time.Millisecond)
-		if early := Judge(p.World, p.Status.Active, subject); early.Failure != "" {
-			t.Errorf("it fails before its deadline: %s", early.Failure)
-		}
-		p.Now = verdict.ValidUntil
-	}
-}
-
-// The grace period is 15 seconds, and the progress deadline is 5 minutes.
-func TestTheRulesAreTheSameForBothStrategies(t *testing.T) {
-	justSwitched := func(p *Case) { p.Status.Active.StartTime = *Ago(1) }
-	for name, row := range map[string]row{
-		"all Pods are ready":           {AsIs, never, never},
-		"one fails its probe":          {onePod(unready, atFault), "15s", "15s"},
-		"all fail their probes":        {allPods(unready, atFault), "outage 0s", "15s"},
-		"one has crashed once":         {onePod(unready, atFault, crashed(1)), "15s", never},
-		"all have crashed once":        {allPods(unready, atFault, crashed(1)), "outage 0s", "5m0s"},
-		"one has crashed twice":        {onePod(unready, atFault, crashed(2)), "15s", "15s"},
-		"one has recovered":            {onePod(crashed(2)), never, never},
-		"one is in a crash loop":       {onePod(crashed(3)), "0s", "0s"},
-		"it crashed before the switch": {All(onePod(crashed(3)), justSwitched), never, never},
-		"one never becomes ready":      {onePod(unready, starting), "3m20s", "3m20s"},
-		"none ever becomes ready":      {allPods(unready, starting), "outage 3m20s", "3m20s"},
-		"none can pull its image":      {allPods(unready), "outage 5m0s", "5m0s"},
-		"one is on a lost node":        {onePod(unready, func(pod *world.Pod) { pod.OnLostNode = true }), never, never},
-		"one is drained":               {onePod(unready, atFault, terminating), never, never},
-		"all are drained":              {allPods(terminating), "outage 5m0s", never},
-		"all wait for a node":          {allPods(unready, unschedulable), "outage 5m0s", never},
-		"all wait for quota":           {All(noPods, func(p *Case) { p.Blue.OverQuota = true }), "outage 5m0s", never},
-		"an older Pod keeps crashing":  {onePod(outdated, unready, atFault, crashed(3)), never, never},
-		"only older Pods are ready":    {allPods(outdated), "5m0s", "5m0s"},
-		"it is scaled to zero":         {All(noPods, func(p *Case) { *p.Release.Spec.Replicas = 0 }), never, never},
-		"its Deployment is deleted":    {BlueGone, "outage 0s", "5m0s"},
-	} {
-		for _, slot := range []v1alpha1.Slot{SlotIn(Blue), SlotIn("")} {
-			for hasService, want := range map[bool]string{true: row.withService, false: row.withoutService} {
-				t.Run(fmt.Sprintf("%s/%s/service=%t", name, slot.Backend().Strategy, hasService), func(t *testing.T) {
-					p := Stable()
-					row.given(p)
-					p.Status.Active.Services[0].Backend = slot.Backend()
-					if !hasService {
-						p.Status.Active.Services[0].Workload = "other"
-					}
-					instance := p.Blue
-					instance.Slot = slot
-					if got := timeToFailure(t, p.Commit(), Subject{Instance: &instance}); got != want {
-						t.Errorf("got %s, want %s", got, want)
-					}
-				})
+// exits makes a container exit at some seconds. It restarts after a delay, and is then ready.
+func exits(count int, container string, code int32, delay int, seconds ...int) event {
+	return func(m *moment, r *Revision) {
+		for i, second := range seconds {
+			fault := world.Fault{Container: container, Exits: int32(i + 1), ExitCode: code, ExitTime: at(second)}
+			if m.second >= second+delay {
+				fault.IsOver = true
+				fault.RestartTime = at(second + delay)
 			}
+			pods(count, second, forever, world.Pod{Ready: fault.IsOver, Faults: []world.Fault{fault}})(m, r)
 		}
 	}
 }
 
-func TestWhenTheDeadlineBegins(t *testing.T) {
-	for name, row := range map[string]struct {
-		subject Subject
-		want    string
+func checkFails(fault world.CheckFault, from, until int) event {
+	return func(m *moment, r *Revision) {
+		result := &r.Checks[0].Result
+		if m.during(from, until) {
+			result.State = v1alpha1.CheckFailed
+			result.Unreachable = fault &^ world.WrongAnswer
+			result.AllPodsFail = true
+		} else if m.second >= until {
+			result.At = at(until)
+		}
+	}
+}
+
+func answersWrongly(from, until int) event { return checkFails(world.WrongAnswer, from, until) }
+
+func checkIs(state v1alpha1.CheckState) event {
+	return func(_ *moment, r *Revision) { r.Checks[0].Result.State = state }
+}
+
+func checkIsQuery(_ *moment, r *Revision) {
+	r.Checks[0].Spec.HTTP = nil
+	r.Checks[0].Spec.Prometheus = &v1alpha1.PrometheusCheck{Query: "rate(errors[5m]) / rate(all[30s])"}
+}
+
+// observe decides each second for ten minutes.
+func observe(events []event) string {
+	status := &v1alpha1.ActiveStatus{RevisionStatus: v1alpha1.RevisionStatus{ReadinessGraceSeconds: 15}}
+	unobserved := 0
+	for second := range 600 {
+		m := &moment{second: second, active: newRevision(v1alpha1.StageAfterSwitch), previous: newRevision("Previous"), status: status}
+		for _, happen := range events {
+			happen(m, &m.active)
+		}
+		in := &world.World{Now: at(second)}
+		previous := Assess(in, m.previous, m.active)
+		active := Assess(in, m.active, m.previous)
+		status.Health = TrackPrevious(in, status.Health, previous)
+		verdict := Decide(in, status, active, previous)
+		status.Health = verdict.Record
+		status.UnreadyTime = verdict.UnreadyTime
+		switch {
+		case verdict.Action == RollBack && verdict.CauseIsUncertain:
+			return fmt.Sprint("uncertain rollback at ", second)
+		case verdict.Action == RollBack:
+			return fmt.Sprint("rollback at ", second)
+		case !active.IsHealthy():
+			unobserved++
+		}
+	}
+	return fmt.Sprint("stays, unobserved ", unobserved)
+}
+
+func TestPolicy(t *testing.T) {
+	noService := workload(func(w *Workload) { *w = Workload{Instance: w.Instance} })
+	noPreviousPods := func(m *moment, _ *Revision) { m.previous = Revision{} }
+	outage := ofPrevious(answersWrongly(10, 55))
+	freshProbeUntil12 := ofPrevious(func(m *moment, r *Revision) {
+		if m.second < 12 {
+			r.Checks = append(r.Checks, Check{IsFresh: true, Result: world.CheckResult{State: v1alpha1.CheckRunning}})
+		}
+	})
+	for _, row := range []struct {
+		name, want string
+		events     []event
 	}{
-		"with the first such verdict":             {Subject{UnreadySince: Ago(10)}, "5s"},
-		"not before the switch":                   {Subject{UnreadySince: Ago(121)}, "15s"},
-		"the Pods do not count before the update": {Subject{AwaitsContent: true}, "5m0s"},
+		{"a: healthy", "stays, unobserved 0", nil},
+		{"b: all Pods crash", "rollback at 10", []event{exits(2, "app", 1, 5, 10)}},
+		{"b: a liveness probe restarts them unnoticed", "rollback at 10", []event{exits(2, "app", 0, 0, 10)}},
+		{"b: a crash before the switch", "stays, unobserved 0", []event{exits(2, "app", 1, 0, -1)}},
+		{"b: they never become ready", "rollback at 310", []event{pods(2, 10, forever, world.Pod{StartTime: at(10)})}},
+		{"b: the update is rejected", "rollback at 315", []event{workload(func(w *Workload) { w.AwaitsContent = true })}},
+		{"b: a late response", "rollback at 10", []event{checkFails(world.NoAnswer, 10, forever)}},
+		{"b: only the active Pods refuse", "rollback at 10", []event{checkFails(world.Refused, 10, forever)}},
+		{"b: in-place Pods refuse", "rollback at 10", []event{checkFails(world.Refused, 10, forever), noPreviousPods}},
+		{"c: a firewall", "stays, unobserved 295", []event{checkFails(world.Refused, 10, 305), ofPrevious(checkFails(world.Refused, 10, 300))}},
+		{"c: a mesh", "stays, unobserved 600", []event{checkFails(world.Closed, 0, forever), noPreviousPods}},
+		{"c: unreachable", "stays, unobserved 590", []event{checkFails(world.Unreachable, 10, forever)}},
+		{"c: no data", "stays, unobserved 600", []event{checkIs(v1alpha1.CheckInconclusive)}},
+		{"c: a lost node", "stays, unobserved 590", []event{pods(2, 10, forever, world.Pod{OnLostNode: true})}},
+		{"c: nothing runs", "stays, unobserved 600", []event{func(_ *moment, r *Revision) { *r = Revision{IsStopped: true} }}},
+		{"d: a consumer exits with 0", "stays, unobserved 0", []event{noService, exits(2, "app", 0, 40, 60, 160, 260)}},
+		{"d: a sidecar restarts once", "stays, unobserved 3", []event{exits(2, "logger", 1, 3, 10)}},
+		{"d: it does not recover", "rollback at 25", []event{exits(2, "logger", 1, forever, 10)}},
+		{"d: it restarts twice", "rollback at 90", []event{exits(2, "logger", 1, 3, 10, 90)}},
+		{"e: one short failure", "stays, unobserved 10", []event{probeFails(1, 10, 20)}},
+		{"e: a Pod flaps", "rollback at 305", []event{probeFails(1, 10, 20), probeFails(1, 300, 310)}},
+		{"e: a Pod restarts", "rollback at 205", []event{exits(1, "app", 1, 0, 10, 200)}},
+		{"e: below the threshold", "stays, unobserved 600", []event{checkIs(v1alpha1.CheckRunning)}},
+		{"f: a fresh probe comes first", "rollback at 12", []event{probeFails(2, 10, forever), freshProbeUntil12}},
+		{"f: a short outage is free", "stays, unobserved 35", []event{outage, probeFails(2, 40, 65), probeFails(1, 300, 310)}},
+		{"f: the kubelet reports it late", "stays, unobserved 10", []event{outage, probeFails(2, 56, 66)}},
+		{"f: a slow restart after it", "stays, unobserved 90", []event{outage, exits(2, "app", 1, 80, 50)}},
+		{"f: a query still sees it", "stays, unobserved 330", []event{outage, checkIsQuery, answersWrongly(25, 355)}},
+		{"f: only the previous recovers", "uncertain rollback at 89", []event{outage, probeFails(2, 40, forever)}},
+		{"f: an overload", "uncertain rollback at 170", []event{
+			ofPrevious(answersWrongly(0, forever)), probeFails(2, 30, 40), probeFails(2, 100, 110), probeFails(2, 170, 180),
+		}},
+		{"f: an unchanged worker", "uncertain rollback at 130", []event{
+			probeFails(2, 10, forever), workload(func(w *Workload) { w.IsInBothRevisions = true }),
+		}},
+		{"g: irreversible", "stays, unobserved 590", []event{
+			probeFails(2, 10, forever), func(m *moment, _ *Revision) { m.status.Irreversible = true },
+		}},
+		{"g: the previous failed first", "stays, unobserved 400", []event{ofPrevious(answersWrongly(10, forever)), probeFails(2, 200, forever)}},
+		{"g: but only partly", "rollback at 200", []event{ofPrevious(probeFails(1, 10, forever)), probeFails(2, 200, forever)}},
+		{"g: it fails totally", "stays, unobserved 590", []event{ofPrevious(probeFails(2, 10, forever)), probeFails(1, 10, forever)}},
+		{"g: it is cold", "rollback at 25", []event{ofPrevious(pods(2, 0, forever, world.Pod{})), probeFails(1, 10, forever)}},
+		{"g: a worker failed before", "stays, unobserved 600", []event{
+			probeFails(2, 0, forever), workload(func(w *Workload) { w.IsExcused = true }),
+		}},
 	} {
-		p := Stable()
-		onePod(unready, atFault)(p)
-		row.subject.Instance = &p.Blue
-		if got := timeToFailure(t, p.Commit(), row.subject); got != row.want {
-			t.Errorf("%s: got %s, want %s", name, got, row.want)
-		}
-	}
-}
-
-func TestACronJobNeedsNoPods(t *testing.T) {
-	cronJob := &world.Instance{Slot: v1alpha1.Slot{Kind: v1alpha1.CronJobKind, Workload: "report"}, Exists: true}
-	if got := timeToFailure(t, Stable(), Subject{Instance: cronJob}); got != never {
-		t.Errorf("it fails the revision after %s", got)
+		t.Run(row.name, func(t *testing.T) {
+			if got := observe(row.events); got != row.want {
+				t.Errorf("got %q, want %q", got, row.want)
+			}
+		})
 	}
 }

@@ -50,11 +50,16 @@ func TestReplacingThePreviousPods(t *testing.T) {
 	successor := func(change func(*world.Pod)) func(*Case) { return func(p *Case) { change(&p.Green.Pods[3]) } }
 	step := func(p *Case, s *State) { s.scalePreviousDeployments(idleUseOf(p)) }
 	const (
-		grows   = "Scale(green 4)"
-		shrinks = "Scale(green 3)"
-		deletes = "DeletePod"
+		grows      = "Scale(green 4)"
+		shrinks    = "Scale(green 3)"
+		deletes    = "DeletePod"
+		deletesAll = "DeletePod, DeletePod, DeletePod"
 	)
-	tables.Step(t, All(WithPrevious, Observed, ActiveStored, switched(100), greenHas("ABC")), step, []Row{
+	timeIsOver := func(p *Case) { p.Status.Active.ObservedSeconds = 60 }
+	previousFailsFor := func(seconds time.Duration) func(*Case) {
+		return func(p *Case) { p.Status.Active.Health.PreviousFailureTime = Ago(seconds) }
+	}
+	tables.Step(t, All(WithPrevious, Observed, counted(0), ActiveStored, switched(100), greenHas("ABC")), step, []Row{
 		{"the first minute", switched(50), "wake 10s"},
 		{"the minute begins after the overlap", func(p *Case) { p.Status.Active.OverlapSeconds = 60 }, "wake 20s"},
 		{"the first successor", AsIs, grows},
@@ -71,7 +76,13 @@ func TestReplacingThePreviousPods(t *testing.T) {
 		{"the active revision fails", All(greenHas("ABCd"), func(p *Case) { p.Status.Active.FailureTime = Ago(1) }), shrinks},
 		{"a rollback begins", All(greenHas("ABCD"), SwitchRequested), NoEffect},
 		{"an irreversible revision", Irreversible, NoEffect},
-		{"the previous revision had failed", func(p *Case) { p.Status.Previous.Failed = true }, NoEffect},
+		{"the previous revision had failed", func(p *Case) { p.Status.Previous.Failed = true }, deletesAll},
+		{"it has failed since the switch", All(switched(10), previousFailsFor(10)), deletesAll},
+		{"proxies may still use it", All(switched(9), previousFailsFor(9)), "wake 1s"},
+		{"it began to fail later", All(switched(50), previousFailsFor(30)), "wake 10s"},
+		{"a short observation is over", All(switched(5), timeIsOver), grows},
+		{"it is over, and there is no room", All(timeIsOver, greenHas("ABCd"), successor(func(pod *world.Pod) { pod.Unschedulable = true })),
+			deletesAll + ", " + shrinks},
 		{"a Service still reaches the Pods", GreenInUse, NoEffect},
 		{"the active Pods need the room", func(p *Case) { p.Status.Active.Shortage = &v1alpha1.ShortageStatus{} }, NoEffect},
 		{"the spec turns it off", func(p *Case) { p.Release.Spec.KeepPreviousPods = true }, NoEffect},
@@ -122,4 +133,22 @@ func TestMeasuringAfterARollback(t *testing.T) {
 			t.Errorf("%s: the runs and the alarm are %q, want %q", row.Name, got, row.Want)
 		}
 	}
+}
+
+func TestTheObservationWaitsForOpenConnections(t *testing.T) {
+	const finished = "event ReleaseFinished, active.completionTime=now, active.observedTime=now"
+	step := func(_ *Case, s *State) {
+		s.observeActiveRevision()
+		if s.IsObserving() {
+			s.retirePreviousIfDue()
+		}
+	}
+	keeps := func(p *Case) { p.Release.Spec.KeepPreviousPods = true }
+	tables.Step(t, All(WithPrevious, Observed, ActiveStored, greenHas("CDE")), step, []Row{
+		{"one Pod that had the traffic is left", AsIs, "active.observedTime=now"},
+		{"it drains", func(p *Case) { p.Green.Pods[0].Terminating = true }, finished},
+		{"the team keeps it", keeps, finished},
+		{"an irreversible revision keeps no standby", Irreversible, "event ColorRetired, +active.retired, -previous"},
+		{"unless the team keeps it", All(Irreversible, keeps), finished},
+	})
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/countersign/countersign/internal/revision"
 	"github.com/countersign/countersign/internal/rollout/checklist"
 	"github.com/countersign/countersign/internal/rollout/effect"
+	"github.com/countersign/countersign/internal/rollout/health"
 	. "github.com/countersign/countersign/internal/rollout/internal/stagetest"
 	"github.com/countersign/countersign/internal/rollout/traffic"
 	"github.com/countersign/countersign/internal/rollout/world"
@@ -120,16 +121,17 @@ func TestRequestingARollback(t *testing.T) {
 
 func TestFailureWithoutARollbackTarget(t *testing.T) {
 	ask := func(p *Case, s *State) any {
-		h := s.watchPrevious()
-		s.out, s.Previous = effect.NewOutput(p.World), p.Release.Status.Previous.DeepCopy()
-		s.rollBackIfThatHelps(failure{why: "failed"}, h)
+		s.followVerdict(health.Verdict{Action: health.KeepBetter, Failure: health.Failure{Cause: "failed"}})
 		return causeOf(s)
 	}
-	tables.Answer(t, All(WithPrevious, Observed, GreenDown, BlueDown, func(p *Case) { p.Status.Active.FailureTime = Ago(60) }), ask, []Row{
+	tables.Answer(t, All(WithPrevious, Observed, GreenDown, BlueDown, func(p *Case) {
+		p.Status.Active.FailureTime = Ago(60)
+		p.Status.Active.ObservedSeconds = 0
+	}), ask, []Row{
 		{"the failure starts", func(p *Case) { p.Status.Active.FailureTime = nil },
-			"no better, alarm RollbackImpossible, wake 10m0s, active.failureTime=now"},
+			"no better, alarm RollbackImpossible, wake 7m0s, active.failureTime=now"},
 		{"no previous revision", NoPrevious, "no target, alarm RollbackImpossible"},
-		{"a new spec waits for the target", NewSpec, "no better, alarm RollbackImpossible, wake 9m0s"},
+		{"a new spec waits for the target", NewSpec, "no better, alarm RollbackImpossible, wake 6m0s"},
 		{"it waits for a limited time", All(NewSpec, func(p *Case) { p.Status.Active.FailureTime = Ago(600) }),
 			"active.completionTime=now, active.failed=failed"},
 		{"it does not wait for a changed target", All(NewSpec, GreenChanged), "active.completionTime=now, active.failed=failed"},
@@ -159,7 +161,12 @@ func counted(seconds time.Duration) func(*Case) {
 }
 
 func TestCountingObservedTime(t *testing.T) {
-	step := func(p *Case, s *State) { s.addObservedTime() }
+	step := func(p *Case, s *State) {
+		s.Health = health.Assess(p.World, s.describeForHealth(&s.Active.RevisionStatus, s.environment()), health.Revision{})
+		s.Health.IsUnknown = s.Active.UnreadyTime != nil
+		s.Health.IsStuck = s.Checks.DescribeInconclusive("d1") != ""
+		s.addObservedTime()
+	}
 	const paused = "active.observedSeconds=30, -active.observedTime"
 	unclear := All(WithPrevious, recordedCheck(v1alpha1.CheckInconclusive), func(p *Case) { p.Status.Active.UnreadyTime = Ago(1) })
 	tables.Step(t, All(Observed, counted(10)), step, []Row{
@@ -186,8 +193,10 @@ func TestCountingObservedTime(t *testing.T) {
 }
 
 func TestFailureOfAnIrreversibleRevision(t *testing.T) {
-	step := func(p *Case, s *State) { s.handleIrreversibleFailure("failed") }
-	tables.Step(t, All(Observed, WithCandidate), step, []Row{
+	step := func(p *Case, s *State) {
+		s.followVerdict(health.Verdict{Action: health.KeepIrreversible, Failure: health.Failure{Cause: "failed"}})
+	}
+	tables.Step(t, All(Observed, WithCandidate, func(p *Case) { p.Status.Active.ObservedSeconds = 0 }), step, []Row{
 		{"the candidate is older than the failure", AsIs, "alarm Irreversible, active.failureTime=now"},
 		{"the candidate is newer", func(p *Case) { p.Status.Active.FailureTime = Ago(60) },
 			"active.completionTime=now, active.failed=failed, -active.failureTime"},
@@ -334,7 +343,7 @@ func causeOf(s *State) string {
 	for _, cause := range [][2]string{
 		{"requested, because the previous revision in", "not ready"}, {"no longer has the previous revision", "replaced"},
 		{"deleted or changed ControllerRevision", "record lost"}, {"does not belong", "foreign"}, {"its Pods do not start", ""},
-		{"A rollback would not help", "no better"}, {"there is no previous revision", "no target"},
+		{"the previous revision is worse", "no better"}, {"there is no previous revision", "no target"},
 	} {
 		if strings.Contains(alarm.String(), cause[0]) {
 			return cause[1]
