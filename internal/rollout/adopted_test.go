@@ -157,7 +157,7 @@ func TestTakeOver(t *testing.T) {
 		"sec/112 a copy beside Pods of another revision is not a rollback target": func(t *testing.T) {
 			w := newModel(t, withAdopted)
 			w.run()
-			w.colors[green].leftovers = []world.Pod{{Name: "evil", RevisionHash: "other", Ready: true, Terminating: true}}
+			w.colors[green].leftovers = []world.Pod{{Name: "evil", RevisionHash: "other", Ready: true}}
 			w.adopted.missing = 3 // somebody scales it to zero
 			w.approve("bob")
 			w.run()
@@ -272,7 +272,7 @@ func TestTakeOver(t *testing.T) {
 			w.wantsActions("Shift green epoch 2", "RoutePreview shop-preview green")
 			w.wantsTraffic(green) // by labels that only the operator can write
 			w.wants(v1alpha1.PhaseHalted)
-			w.wantsStalled(v1alpha1.ReasonRolledBack, "All Pods of the new version stopped serving")
+			w.wantsStalled(v1alpha1.ReasonRolledBack, "The readiness probe failed")
 			w.wantsCondition(v1alpha1.ConditionAvailable, metav1.ConditionTrue, v1alpha1.ReasonServing)
 			w.pass(2 * time.Hour)
 			w.wantsActions("Scale blue 0", "DeleteReplicaSet")
@@ -348,7 +348,7 @@ func TestTakeOver(t *testing.T) {
 			w.wantsAdopted("shop")
 			w.wantsWaiting("the copy of Deployment legacy for a rollback")
 			w.colors[green].slow = false
-			w.colors[green].leftovers = []world.Pod{{Name: "slow", RevisionHash: "other", Ready: true, Terminating: true}}
+			w.colors[green].leftovers = []world.Pod{{Name: "slow", RevisionHash: "other", Ready: true}}
 			w.run()
 			w.wantsAdopted("shop")
 			w.wantsWaiting("Pod slow to end")

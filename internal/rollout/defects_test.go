@@ -24,7 +24,7 @@ func TestDefects(t *testing.T) {
 			w.run()
 			w.wantsTraffic(green)
 			w.colors[green].missing = 3
-			w.step()
+			w.run()
 			w.wantsTraffic(blue)
 		},
 		"D07 a preview selects only a complete candidate": func(t *testing.T) {

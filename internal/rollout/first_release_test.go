@@ -8,9 +8,10 @@ import (
 	"testing"
 	"time"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/internal/approval"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
 func TestFirstRelease(t *testing.T) {
@@ -226,7 +227,7 @@ func TestFirstRelease(t *testing.T) {
 			w.lag, w.colors[blue].missing = false, 3
 			w.run()
 			w.wants(v1alpha1.PhaseObserving)
-			w.wantsStalled(v1alpha1.ReasonRollbackImpossible, "No Pod of blue is ready")
+			w.wantsStalled(v1alpha1.ReasonRollbackImpossible, "The readiness probe failed")
 			w.release("v2")
 			w.wants(v1alpha1.PhaseObserving)
 			w.wantsTraffic(green)

@@ -53,10 +53,10 @@ func TestForeignEndpoints(t *testing.T) {
 		},
 		"sec/187 a Pod that nobody approved gets traffic": func(t *testing.T) {
 			w := stable(t)
-			w.colors[blue].leftovers = []world.Pod{{Name: "rogue", RevisionHash: "x", Ready: true}}
+			w.colors[blue].leftovers = []world.Pod{{Name: "rogue", ContentHash: w.colors[blue].revision, Ready: true}}
 			w.step()
 			w.wantsCondition(v1alpha1.ConditionAvailable, metav1.ConditionUnknown, v1alpha1.ReasonForeignEndpoints)
-			w.wantsActions("TerminatePod rogue 1", "DeletePod rogue")
+			w.wantsActions("DeletePod rogue")
 			w.wantsNotice(effect.EventPodDeleted)
 			w.run()
 			w.wantsCondition(v1alpha1.ConditionAvailable, metav1.ConditionTrue, v1alpha1.ReasonServing)
@@ -71,7 +71,8 @@ func TestForeignEndpoints(t *testing.T) {
 			w.wantsActions("DeletePod restored")
 		},
 		"a Pod that nobody approved does not wait for the other Pods": func(t *testing.T) {
-			w := stable(t)
+			w := overlapping(t)
+			w.did = nil
 			w.colors[blue].missing = 1
 			w.colors[blue].leftovers = []world.Pod{{Name: "rogue", RevisionHash: "x", Ready: true}}
 			w.run()
@@ -98,11 +99,11 @@ func TestForeignEndpoints(t *testing.T) {
 		},
 		"sec/191 a rollback routes to no unapproved Pod": func(t *testing.T) {
 			w := secondObserved(t)
-			w.colors[blue].leftovers = []world.Pod{{Name: "rogue", RevisionHash: "x", Ready: true}}
+			w.colors[blue].leftovers = []world.Pod{{Name: "rogue", ContentHash: w.colors[blue].revision, Ready: true}}
 			w.colors[green].missing = 3
 			w.step()
 			w.wantsTraffic(green)
-			w.wantsActions("DeletePod rogue")
+			w.wantsActions("Scale green 0", "DeletePod rogue")
 			w.run()
 			w.wantsTraffic(blue)
 			if len(w.colors[blue].leftovers) > 0 {

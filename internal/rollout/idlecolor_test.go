@@ -59,7 +59,7 @@ func TestRevisionThatHadNoPods(t *testing.T) {
 			w.sick[blue] = world.WrongAnswer
 			w.run()
 			w.wantsTraffic(green)
-			w.wantsStalled(v1alpha1.ReasonRollbackImpossible, "A rollback would not help")
+			w.wantsStalled(v1alpha1.ReasonRollbackImpossible, "the cause may be shared")
 			delete(w.sick, blue)
 			w.colors[green].missing = 0
 			w.run()

@@ -132,7 +132,7 @@ func TestIrreversible(t *testing.T) {
 		},
 		"a partial switch is rolled back": func(t *testing.T) {
 			w := decided(t, withTwoServices, irreversible)
-			w.services["admin"].selector, w.services["admin"].epoch = ours("green"), 2
+			w.services["admin"].selector, w.services["admin"].epoch = w.selectorOf(green), 2
 			w.touch(&w.services["admin"].version, func() {})
 			w.colors[green].missing = 3
 			w.run()

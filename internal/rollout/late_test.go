@@ -8,11 +8,12 @@ import (
 	"testing"
 	"time"
 
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/util/intstr"
+
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/internal/rollout/effect"
 	"github.com/countersign/countersign/internal/rollout/world"
-	corev1 "k8s.io/api/core/v1"
-	"k8s.io/apimachinery/pkg/util/intstr"
 )
 
 // activeResult is the result of the active revision's check, as the next decision gets it.
@@ -38,6 +39,9 @@ func TestLateDecisions(t *testing.T) {
 			w.wantsTraffic(green)
 			r = w.activeResult()
 			r.State, r.Failures, r.Pod = v1alpha1.CheckFailed, 3, w.activeRun().Targets[0].Pod
+			failed := *r
+			w.step() // starts the fresh probe
+			*w.activeResult() = failed
 			w.run()
 			w.wantsTraffic(blue)
 		},
@@ -69,14 +73,14 @@ func TestSilentRevisionIsNoBetterThanOneThatLostAPod(t *testing.T) {
 	w.run()
 	w.pass(time.Minute)
 	w.wantsTraffic(green)
-	w.wantsStalled(v1alpha1.ReasonRollbackImpossible, "does not answer check live")
+	w.wantsStalled(v1alpha1.ReasonRollbackImpossible, "the cause may be shared")
 }
 
 func TestBlindOperatorBlamesNobodyWhileThePreviousRevisionLacksPods(t *testing.T) {
 	w := secondObserved(t, withChecks)
-	w.colors[blue].missing, w.sick[blue], w.sick[green] = 2, world.NoAnswer, world.NoAnswer
+	w.colors[blue].missing, w.sick[blue], w.sick[green] = 2, world.Unreachable, world.Unreachable
 	w.run()
-	w.wantsStalled(v1alpha1.ReasonChecksUnreachable, "The previous revision does not answer either")
+	w.wantsStalled(v1alpha1.ReasonChecksUnreachable, "cannot see")
 }
 
 func TestBlindOperatorDoesNotSwitchToAnUndeclaredPort(t *testing.T) {

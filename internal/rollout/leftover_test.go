@@ -6,7 +6,6 @@ package rollout_test
 import (
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/internal/rollout/world"
@@ -18,9 +17,8 @@ func slow(w *model, c v1alpha1.Color) world.Pod {
 }
 
 func TestLeftoverPods(t *testing.T) {
-	const says = "Pod slow to end"
 	scenarios(t, map[string]func(*testing.T){
-		"sec/67 no revision is promoted beside Pods of an earlier one": func(t *testing.T) {
+		"sec/67 a promotion selects no Pod of an earlier one": func(t *testing.T) {
 			w := stable(t)
 			w.edit("evil")
 			w.run()
@@ -30,11 +28,7 @@ func TestLeftoverPods(t *testing.T) {
 			w.colors[green].leftovers = []world.Pod{left}
 			w.approve("bob")
 			w.run()
-			w.pass(time.Hour)
-			w.wantsTraffic(blue)
-			w.wantsWaiting(says)
-			w.colors[green].leftovers = nil
-			w.run()
+			w.wantsNotSelected(left)
 			w.wantsTraffic(green)
 		},
 		"people are asked to approve once only their approval is missing": func(t *testing.T) {
@@ -45,10 +39,6 @@ func TestLeftoverPods(t *testing.T) {
 			w.edit("harmless")
 			w.run()
 			w.colors[green].leftovers = []world.Pod{left}
-			w.run()
-			w.wants(v1alpha1.PhasePreparing)
-			w.wantsWaiting(says)
-			w.colors[green].leftovers = nil
 			w.run()
 			w.wants(v1alpha1.PhaseAwaitingApproval)
 		},
@@ -71,9 +61,10 @@ func TestLeftoverPods(t *testing.T) {
 			evil.Images = map[string]string{"app": "docker.io/library/v2@sha256:" + strings.Repeat("e", 64)}
 			w.colors[green].leftovers = []world.Pod{evil}
 			w.approve("bob")
-			w.run()
+			w.did = nil
+			w.step()
 			w.wantsTraffic(blue)
-			w.wantsWaiting(says)
+			w.wantsActions("UnroutePod")
 		},
 		"sec/115 no revision starts in a color that an orphaned Service selects": func(t *testing.T) {
 			w := stable(t)
@@ -91,7 +82,7 @@ func TestLeftoverPods(t *testing.T) {
 				t.Errorf("the traffic goes to %s, want green", c)
 			}
 		},
-		"sec/67 an older revision is not restored beside them": func(t *testing.T) {
+		"sec/67 a rollback selects none of them": func(t *testing.T) {
 			w, target := replaced(t)
 			w.edit("evil")
 			w.run()
@@ -99,11 +90,7 @@ func TestLeftoverPods(t *testing.T) {
 			w.askRollbackTo(target, "olga")
 			w.colors[green].leftovers = []world.Pod{left}
 			w.run()
-			w.pass(10 * time.Second)
-			w.wantsTraffic(blue)
-			w.wantsWaiting(says)
-			w.colors[green].leftovers = nil
-			w.run()
+			w.wantsNotSelected(left)
 			w.wantsTraffic(green)
 		},
 		"sec/67 a rollback does not wait for a Service that somebody changed": func(t *testing.T) {

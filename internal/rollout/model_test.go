@@ -586,3 +586,16 @@ func withoutRevision(selector map[string]string) map[string]string {
 	delete(selector, v1alpha1.RevisionLabel)
 	return selector
 }
+
+// selectorOf returns the selector that a switch to a color writes.
+func (w *model) selectorOf(c v1alpha1.Color) map[string]string {
+	return labels.Merge(ours(string(c)), labels.Set{v1alpha1.RevisionLabel: w.colors[c].revision})
+}
+
+// wantsNotSelected checks that Service shop selects another revision than that of a Pod.
+func (w *model) wantsNotSelected(pod world.Pod) {
+	w.t.Helper()
+	if selector := w.services["shop"].selector; slices.Contains([]string{"", pod.RevisionHash}, selector[v1alpha1.RevisionLabel]) {
+		w.t.Errorf("the selector %v reaches Pod %s", selector, pod.Name)
+	}
+}

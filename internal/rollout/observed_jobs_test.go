@@ -9,11 +9,12 @@ import (
 	"testing"
 	"time"
 
+	"k8s.io/apimachinery/pkg/runtime"
+
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/internal/rollout"
 	"github.com/countersign/countersign/internal/rollout/effect"
 	"github.com/countersign/countersign/internal/rollout/world"
-	"k8s.io/apimachinery/pkg/runtime"
 )
 
 // afterJob is a world where green was just promoted with a Job after the switch, and blue is the previous revision.
@@ -273,15 +274,22 @@ func TestJobFailsWhileAnActivePodIsOutOfReach(t *testing.T) {
 			w.pass(7 * time.Second)
 			w.wantsTraffic(blue)
 		},
-		"on a healthy node, it rolls back after a minute": func(t *testing.T) {
+		"it runs again when the Pod can be reached": func(t *testing.T) {
 			w := waiting(t)
-			w.pass(10 * time.Second)
-			w.wantsTraffic(blue)
+			w.pass(5 * time.Minute)
+			w.wantsJobRuns(1)
+			w.silentPod = ""
+			w.run()
+			w.wantsTraffic(green)
+			w.wantsJobRuns(2)
 		},
-		"a failure that counts ends the wait": func(t *testing.T) {
-			w := waiting(t)
+		"a Pod that only responds late excuses nothing": func(t *testing.T) {
+			w := afterJob(t, withLive)
+			w.silentPod = "shop-green-1"
 			w.failuresOfSilentPod = 1
-			w.pass(time.Second)
+			w.failTest()
+			w.run()
+			w.pass(7 * time.Second)
 			w.wantsTraffic(blue)
 		},
 	})

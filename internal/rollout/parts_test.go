@@ -218,19 +218,20 @@ func TestAWorkerFailsTheRevision(t *testing.T) {
 		// ail describes the Pods, from the time of the promotion. after is when the rollback comes, or -1 for never.
 		ail   func(pod *world.Pod, since time.Time)
 		after time.Duration
+		says  string
 	}{
 		"a crash loop without a probe": {func(pod *world.Pod, since time.Time) {
 			pod.Faults = restarted(2, since.Add(time.Second))
-		}, 0},
-		"a probe that fails":          {func(pod *world.Pod, _ time.Time) { pod.Ready, pod.Faults = false, stagetest.FailedProbe }, 0},
-		"a Pod that never gets ready": {func(pod *world.Pod, since time.Time) { pod.Ready, pod.StartTime = false, since }, 600 * time.Second},
+		}, 0, "exit code 1"},
+		"a probe that fails":          {func(pod *world.Pod, _ time.Time) { pod.Ready, pod.Faults = false, stagetest.FailedProbe }, 0, "readiness probe"},
+		"a Pod that never gets ready": {func(pod *world.Pod, since time.Time) { pod.Ready, pod.StartTime = false, since }, 600 * time.Second, "did not become ready"},
 		"an image that does not exist": {func(pod *world.Pod, since time.Time) {
 			pod.Ready = false
 			pod.StartTime = since
 			pod.Trouble = "it cannot pull"
-		}, 600 * time.Second},
-		"no node has room":           {func(pod *world.Pod, _ time.Time) { pod.Ready, pod.Unschedulable = false, true }, -1},
-		"Kubernetes evicts its Pods": {func(pod *world.Pod, _ time.Time) { pod.Ready, pod.Terminating = false, true }, -1},
+		}, 600 * time.Second, "it cannot pull"},
+		"no node has room":           {func(pod *world.Pod, _ time.Time) { pod.Ready, pod.Unschedulable = false, true }, -1, ""},
+		"Kubernetes evicts its Pods": {func(pod *world.Pod, _ time.Time) { pod.Ready, pod.Terminating = false, true }, -1, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := stableWithParts(t)
@@ -253,7 +254,7 @@ func TestAWorkerFailsTheRevision(t *testing.T) {
 			}
 			w.wantsTraffic(blue)
 			w.wantsStarts("mail v2, invoices v2, mail v1, invoices v1")
-			w.wantsStalled(v1alpha1.ReasonRolledBack, w.rel.Status.RolledBack.Evidence.Message)
+			w.wantsStalled(v1alpha1.ReasonRolledBack, row.says)
 		})
 	}
 }
@@ -318,7 +319,8 @@ func TestPartsStayWithTheServicesOfADeletedRelease(t *testing.T) {
 
 func TestANewerRevisionWaitsWhileAWorkerCanStillFail(t *testing.T) {
 	w := stableWithParts(t, func(w *model) { w.rel.Spec.ObservationSeconds = 60 })
-	w.parts.ails["v2"] = func(pod *world.Pod) { pod.Ready, pod.Trouble = false, "it cannot pull" }
+	since := w.now.Add(collects)
+	w.parts.ails["v2"] = func(pod *world.Pod) { pod.Ready, pod.StartTime = false, since }
 	w.releaseParts("v2")
 	w.edit("v3")
 	w.pass(599 * time.Second)

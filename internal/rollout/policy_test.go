@@ -467,6 +467,7 @@ func TestImages(t *testing.T) {
 				return sw.Epoch == 2
 			}
 			other := world.Pod{Name: "x", RevisionHash: w.colors[green].revision, Images: map[string]string{"app": "other"}}
+			other.ContentHash = other.RevisionHash
 			leaving, starting := other, other
 			leaving.Ready, leaving.Terminating, starting.Images = true, true, nil
 			for name, tc := range map[string]struct {

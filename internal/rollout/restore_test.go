@@ -41,6 +41,11 @@ func (w *model) fromBackup() *model {
 		madeFor("lost", m)
 		m.revision += "-lost"
 	}
+	for _, svc := range w.services {
+		if svc.selector[v1alpha1.RevisionLabel] != "" {
+			svc.selector[v1alpha1.RevisionLabel] += "-lost"
+		}
+	}
 	for name, r := range w.records {
 		r.Restored, w.labels[name] = true, w.labels[name]+"-lost"
 	}

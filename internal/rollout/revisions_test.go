@@ -181,8 +181,6 @@ func TestRollbackToAStoredRevision(t *testing.T) {
 			w.colors[green].leftovers = []world.Pod{slow(w, green)}
 			w.askRollbackTo(target, "olga")
 			w.run()
-			w.wantsTraffic(blue)
-			w.pass(30 * time.Second)
 			w.wantsTraffic(green)
 		},
 		"sec/209 and it takes back a Service that somebody created again": func(t *testing.T) {
@@ -246,14 +244,16 @@ func TestRollbackToAStoredRevision(t *testing.T) {
 			w.run()
 			w.wantsTraffic(green)
 		},
-		"with fewer Pods than serve, it waits": func(t *testing.T) {
+		"it waits for one ready Pod": func(t *testing.T) {
 			w, target := replaced(t)
-			w.colors[green].missing = 1
 			w.askRollbackTo(target, "olga")
 			w.step()
-			w.colors[green].missing = 1
+			w.colors[green].missing = 3
 			w.run()
 			w.wantsTraffic(blue)
+			w.colors[green].missing = 2
+			w.run()
+			w.wantsTraffic(green)
 		},
 		"sec/164 it does not wait for the endpoints of its previews, because people can delete these": func(t *testing.T) {
 			w, target := replaced(t)
@@ -493,7 +493,7 @@ func TestStoredRevisions(t *testing.T) {
 			w.colors[blue].missing, w.colors[green].missing = 3, 3
 			w.edit("v3")
 			w.run()
-			w.pass(600 * time.Second)
+			w.pass(12 * time.Minute)
 			w.approve("bob")
 			w.run()
 			w.pass(600 * time.Second)

@@ -8,9 +8,10 @@ import (
 	"testing"
 	"time"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/internal/rollout/world"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
 func TestRollback(t *testing.T) {
@@ -63,7 +64,7 @@ func TestRollback(t *testing.T) {
 			w.pass(time.Second)
 			w.wantsTraffic(blue)
 		},
-		"Pods missing for a moment": func(t *testing.T) {
+		"short failures add up": func(t *testing.T) {
 			w := secondObserved(t)
 			w.colors[green].missing = 1
 			w.run()
@@ -73,9 +74,9 @@ func TestRollback(t *testing.T) {
 			w.pass(5 * time.Second)
 			w.colors[green].missing = 1
 			w.run()
-			w.pass(14 * time.Second)
-			w.wants(v1alpha1.PhaseObserving)
 			w.wantsTraffic(green)
+			w.pass(time.Second)
+			w.wantsTraffic(blue)
 		},
 		"Pods missing when the observation would end": func(t *testing.T) {
 			w := secondObserved(t)
@@ -94,6 +95,7 @@ func TestRollback(t *testing.T) {
 			w.problems = []string{"spec.x is wrong. Fix it"}
 			w.respec(func(s *v1alpha1.ReleaseSpec) { s.Paused = true })
 			w.colors[blue].missing = 2 // the target is not complete
+			w.colors[blue].starting = w.now
 			w.colors[green].missing = 3
 			w.run()
 			w.wantsTraffic(blue)
@@ -117,7 +119,7 @@ func TestRollback(t *testing.T) {
 			w := secondObserved(t)
 			was := w.rel.Status.Epoch
 			w.colors[green].missing = 3
-			w.touch(&w.services["shop"].version, func() { w.services["shop"].selector = ours("blue") })
+			w.touch(&w.services["shop"].version, func() { w.services["shop"].selector = w.selectorOf(blue) })
 			w.lag = true
 			w.step()
 			if sw := w.rel.Status.Switch; sw.Reason != v1alpha1.SwitchRollback || sw.Epoch != was+1 {
@@ -130,7 +132,7 @@ func TestRollback(t *testing.T) {
 		"a Service is misrouted when the observation would end": func(t *testing.T) {
 			w := secondObserved(t)
 			w.pass(600*time.Second - time.Millisecond)
-			w.touch(&w.services["shop"].version, func() { w.services["shop"].selector = ours("blue") })
+			w.touch(&w.services["shop"].version, func() { w.services["shop"].selector = w.selectorOf(blue) })
 			w.now = w.now.Add(time.Minute)
 			w.step()
 			if a := w.rel.Status.Active; a.CompletionTime != nil {
@@ -221,14 +223,11 @@ func TestRollback(t *testing.T) {
 			w := secondObserved(t)
 			w.colors[blue].missing, w.colors[green].missing = 3, 3
 			w.run()
-			w.wantsStalled(v1alpha1.ReasonRollbackImpossible, "the previous revision in blue has no ready Pod")
+			w.pass(10 * time.Minute)
+			w.wantsStalled(v1alpha1.ReasonRollbackImpossible, "the previous revision has no ready Pod")
 			w.wantsTraffic(green)
-			w.pass(time.Hour)
-			w.wants(v1alpha1.PhaseObserving)
 			w.colors[blue].missing = 2
 			w.run()
-			w.wantsTraffic(green)
-			w.pass(3 * time.Second) // it may recover too
 			w.wantsTraffic(blue)
 		},
 		"sec/119 a target that was scaled down and up is not verified before its Pods exist": func(t *testing.T) {
@@ -267,8 +266,6 @@ func TestRollback(t *testing.T) {
 			w.wantsTraffic(green)
 			w.colors[blue].missing = 0
 			w.run()
-			w.wantsTraffic(green)
-			w.pass(3 * time.Second) // it may recover too
 			w.wantsTraffic(blue)
 		},
 		"a fixed revision waits for a dead target as long as for a candidate": func(t *testing.T) {
@@ -276,7 +273,7 @@ func TestRollback(t *testing.T) {
 			w.edit("v3")
 			w.colors[blue].missing, w.colors[green].missing = 3, 3
 			w.run()
-			w.pass(601 * time.Second)
+			w.pass(12 * time.Minute)
 			w.colors[blue].missing = 0
 			w.run()
 			w.approve("bob")
@@ -307,7 +304,7 @@ func TestRollback(t *testing.T) {
 			w.colors[green].missing = 3
 			w.run()
 			w.wantsTraffic(green)
-			w.wantsStalled(v1alpha1.ReasonRollbackImpossible, "has a changed or deleted Deployment")
+			w.wantsStalled(v1alpha1.ReasonRollbackImpossible, "was modified or deleted")
 		},
 		"two dead colors do not block a fixed revision": func(t *testing.T) {
 			w := secondObserved(t)
@@ -349,7 +346,7 @@ func TestRollback(t *testing.T) {
 			w.writes = 9
 			w.run()
 			w.wantsTraffic(blue)
-			w.wantsStalled(v1alpha1.ReasonRolledBack, "All Pods of the new version stopped serving")
+			w.wantsStalled(v1alpha1.ReasonRolledBack, "The readiness probe failed")
 		},
 		"check results from before an operator restart do not finish the observation": func(t *testing.T) {
 			w := secondObserved(t, withChecks)
@@ -395,7 +392,7 @@ func rolledBack(t tester, changes ...func(*model)) *model {
 // Services to green.
 func halfSwitched(t tester) *model {
 	w := decided(t, withTwoServices)
-	w.services["admin"].selector, w.services["admin"].epoch = ours("green"), 2
+	w.services["admin"].selector, w.services["admin"].epoch = w.selectorOf(green), 2
 	w.touch(&w.services["admin"].version, func() {})
 	return w
 }

@@ -9,10 +9,11 @@ import (
 	"testing"
 	"time"
 
-	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/internal/rollout/effect"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/rollout/effect"
 )
 
 // place gives free room to waiting Pods, as the scheduler does. It takes no room away.
@@ -103,12 +104,12 @@ func TestTheActiveColorComesFirst(t *testing.T) {
 			w.pass(100 * time.Second)
 			w.wantsReplicas(blue, 1)
 		},
-		"I3 the rollback target keeps all Pods while the active color is down": func(t *testing.T) {
+		"I3 the rollback target makes room for active Pods that have none, because that causes no rollback": func(t *testing.T) {
 			w := secondObserved(t, roomFor(6))
 			w.colors[green].placed, w.room = 0, 3
 			w.run()
 			w.pass(100 * time.Second)
-			w.wantsReplicas(blue, 3)
+			w.wantsReplicas(blue, 1)
 		},
 	})
 }

@@ -122,7 +122,7 @@ func TestCanceledPromotion(t *testing.T) {
 			w.step() // one Service is fenced, and somebody routes the other to blue
 			for _, svc := range w.services {
 				if svc.epoch == 0 && !svc.preview {
-					w.touch(&svc.version, func() { svc.selector = ours("blue") })
+					w.touch(&svc.version, func() { svc.selector = w.selectorOf(blue) })
 				}
 			}
 			w.writes = 9
@@ -149,7 +149,7 @@ func TestCanceledPromotion(t *testing.T) {
 		},
 		"if somebody misroutes the only switched Service, the switch begins again": func(t *testing.T) {
 			w := halfSwitched(t)
-			w.touch(&w.services["admin"].version, func() { w.services["admin"].selector = ours("blue") })
+			w.touch(&w.services["admin"].version, func() { w.services["admin"].selector = w.selectorOf(blue) })
 			w.run()
 			w.wantsActions("Fence epoch 2", "Shift green epoch 3")
 			w.wantsTraffic(green)
@@ -198,7 +198,7 @@ func TestRepair(t *testing.T) {
 			w := stable(t)
 			w.edit("v2")
 			w.run()
-			w.touch(&w.services["shop"].version, func() { w.services["shop"].selector = ours("green") })
+			w.touch(&w.services["shop"].version, func() { w.services["shop"].selector = w.selectorOf(green) })
 			w.run()
 			w.wantsTraffic(blue)
 			w.wants(v1alpha1.PhaseAwaitingApproval)

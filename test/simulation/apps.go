@@ -9,9 +9,10 @@ import (
 	"strings"
 	"time"
 
+	corev1 "k8s.io/api/core/v1"
+
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/internal/rollout/world"
-	corev1 "k8s.io/api/core/v1"
 )
 
 // Behaviors of application versions. They are the first part of an image's tag, as in app:good-7.
@@ -82,16 +83,15 @@ func (s *sim) answer(ip string) world.CheckFault {
 	facts := s.podAt[ip]
 	switch {
 	case facts.silent:
-		s.oracle.askedInVain, s.oracle.unwellAt = max(s.oracle.askedInVain, facts.leftAt), s.oracle.elapsed
+		s.oracle.askedInVain = max(s.oracle.askedInVain, facts.leftAt)
 		if s.pods[facts.name] == nil || !facts.lostAt.IsZero() {
-			return world.NoAnswer
+			return world.Unreachable
 		}
 		return world.Refused
 	case s.clock.Before(facts.crashedUntil):
-		s.oracle.unwellAt = s.oracle.elapsed
 		return world.Refused
 	case behaviorOf(facts.image) == flaky && !s.calm && crc32.ChecksumIEEE(fmt.Append(nil, facts.name, s.clock.Unix()/5))%8 == 0:
-		s.oracle.healthOf(facts.image).failed, s.oracle.unwellAt = true, s.oracle.elapsed
+		s.oracle.healthOf(facts.image).failed = true
 		return world.WrongAnswer
 	}
 	return s.oracle.examine(facts.image).fault

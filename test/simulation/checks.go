@@ -8,11 +8,12 @@ import (
 	"slices"
 	"time"
 
+	"k8s.io/apimachinery/pkg/types"
+
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/controllers/release/checks"
 	"github.com/countersign/countersign/internal/rollout/effect"
 	"github.com/countersign/countersign/internal/rollout/world"
-	"k8s.io/apimachinery/pkg/types"
 )
 
 // runner is a checks.Runner with the clock and the network of the simulation. The real code counts the rounds.
@@ -74,13 +75,9 @@ func (r *runner) Forget(types.NamespacedName) { r.probes = nil }
 // tick runs the checks that are due.
 func (r *runner) tick() {
 	s := r.operator.sim
-	all := make([]checks.Counter, len(r.probes))
-	for i, p := range r.probes {
-		all[i] = p.Counter
-	}
 	for _, p := range r.probes {
 		if s.clock.Before(p.next) {
-			if p.ExtraRound(s.ask, all, s.clock) {
+			if p.ExtraRound(s.ask, s.clock) {
 				r.operator.queue.pending = true
 			}
 			continue
@@ -98,7 +95,7 @@ func (r *runner) tick() {
 			}
 			return a
 		}
-		if p.Round(ask, all, s.clock) {
+		if p.Round(ask, s.clock) {
 			r.operator.queue.pending = true
 		}
 		if run.Stage == v1alpha1.StageBeforeSwitch && passed == len(run.Targets) {
@@ -112,7 +109,7 @@ func (s *sim) ask(run checks.Run, t checks.Target) checks.Answer {
 	declared := run.Stage == v1alpha1.StageBeforeSwitch || run.Stage == v1alpha1.StageAfterSwitch
 	switch {
 	case s.blindBy(networkCut):
-		return checks.Answer{Fault: world.NoAnswer}
+		return checks.Answer{Fault: world.Unreachable}
 	case s.blindBy(noData) && declared:
 		return checks.Answer{Unclear: true}
 	case t.Port != s.podAt[t.IP].port:

@@ -104,7 +104,7 @@ func (o *oracle) promotedPodsStay(r record) {
 	}
 	grace := *orElse(now.DeletionGracePeriodSeconds, 0) // Only a rollback that needs the color deletes a Pod by force.
 	limitsGrace := grace > 0 && grace != *orElse(was.DeletionGracePeriodSeconds, 0)
-	if !limitsGrace && hasRoutingLabel(was) == hasRoutingLabel(now) {
+	if !limitsGrace && (hasRoutingLabel(was) == hasRoutingLabel(now) || o.drainsAfterItsRevision(was)) {
 		return
 	}
 	confirmedAt, isConfirmed := o.sim.operatorNamed(r.actor).looked[o.sim.releaseKey()]
@@ -226,4 +226,13 @@ func (o *oracle) wasReplaced(p *corev1.Pod) bool {
 		return false
 	}
 	return o.updateIsOver()
+}
+
+// drainsAfterItsRevision reports whether a terminating Pod has another template than the Deployment of its color.
+func (o *oracle) drainsAfterItsRevision(p *corev1.Pod) bool {
+	if p.DeletionTimestamp == nil || p.Labels[v1alpha1.ColorLabel] == "" {
+		return false
+	}
+	d := o.sim.deployment(v1alpha1.Color(p.Labels[v1alpha1.ColorLabel]))
+	return d == nil || p.Labels[templateHashLabel] != o.sim.hashOf(d)
 }

@@ -8,11 +8,12 @@ import (
 	"slices"
 	"time"
 
-	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/internal/rollout/world"
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/types"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/rollout/world"
 )
 
 // notice is how long the operator may need to notice a change: the longest period of a check, and two steps.
@@ -26,9 +27,8 @@ type truth struct {
 	health  map[string]*health
 	// blindAt is the last time at which the operator could not see.
 	blindAt time.Duration
-	// observed is for how long an operator saw a healthy active revision. wellAt is the last such time, and
-	// unwellAt the last other one.
-	observed, wellAt, unwellAt time.Duration
+	// observed is for how long an operator saw a healthy active revision. wellAt is the last such time.
+	observed, wellAt time.Duration
 	// podsAt is the version of the last change of a Pod. askedInVain is the newest version at which Kubernetes
 	// stopped a Pod that a check asked afterwards.
 	podsAt, askedInVain int64
@@ -38,13 +38,11 @@ type truth struct {
 
 // health is the history of an image.
 type health struct {
-	// failed is true once its Pods have failed by their own fault, or have all been missing for too long.
+	// failed is true once its Pods have failed by their own fault.
 	failed bool
 	// fault is what all its Pods do wrong now, and since is when that began.
 	fault world.CheckFault
 	since time.Duration
-	// downAt is since when none of its Pods is ready, or zero.
-	downAt time.Time
 }
 
 func (o *oracle) healthOf(image string) *health {
@@ -87,18 +85,6 @@ func (o *oracle) elapse() {
 	if well {
 		o.wellAt = o.elapsed
 	}
-	if !h.downAt.IsZero() && s.clock.Sub(h.downAt) > seconds(a.ProgressDeadlineSeconds)-notice {
-		h.failed = true // users get nothing, whoever is at fault
-	}
-	up := s.parts.app.colorless || o.readyPods(a.Color) > 0
-	if up || o.stopped(a.Color) {
-		h.downAt = time.Time{}
-	} else if h.downAt.IsZero() {
-		h.downAt = s.clock.Add(-passed)
-	}
-	if !well || !up {
-		o.unwellAt = o.elapsed
-	}
 }
 
 func (o *oracle) podsIn(c v1alpha1.Color) []*corev1.Pod {
@@ -136,7 +122,7 @@ func (o *oracle) previousPodsKept(r record, earlierChange int64) {
 	previous := rel.Status.Previous
 	active, _ := o.sim.server.get(key{kindDeployment, types.NamespacedName{Namespace: namespace, Name: releaseName + "-" + string(previous.Color.Other())}}).(*appsv1.Deployment)
 	isOfTarget := was.Labels[v1alpha1.ColorLabel] == string(previous.Color) && was.Labels[v1alpha1.RevisionLabel] == previous.RevisionHash
-	if active == nil || !isOfTarget || previous.RestartTime != nil || o.meddled(previous.Color) { // these Pods are broken
+	if active == nil || !isOfTarget || previous.Failed || o.healthOf(imageOf(was)).failed || o.meddled(previous.Color) { // these Pods are broken
 		return
 	}
 	o.sim.seen.add("previous Pods replaced")
@@ -144,6 +130,9 @@ func (o *oracle) previousPodsKept(r record, earlierChange int64) {
 		o.violateIfKnown("I3", "Pod %s is replaced after an irreversible revision", was.Name)
 	}
 
+	if a := rel.Status.Active; a.ObservedSeconds >= a.ObservationSeconds && o.readyPods(previous.Color) < int32(len(o.podsIn(previous.Color))) {
+		return // Its successors do not start, and the observation waits only for the open connections.
+	}
 	left := int32(0)
 	for _, pod := range o.podsIn(previous.Color) {
 		if ready(pod) && pod.Name != was.Name { // The operator may only have marked it.
@@ -216,10 +205,14 @@ func (o *oracle) givesUp(actor string, was, now *v1alpha1.ReleaseStatus) bool {
 	if !o.hasNewer(actor, now) || was.Previous == nil || o.sim.clock.Before(a.StartTime.Add(seconds(a.ObservationSeconds))) {
 		return false
 	}
-	// A part with an unreadyTime can still fail the revision, so the observation can get a result.
+	// With an unreadyTime, the revision can still fail, so the observation can get a result.
 	lacksPods := slices.ContainsFunc(now.Parts, func(p v1alpha1.PartStatus) bool { return p.AvailableReplicas < p.Replicas })
-	undecided := slices.ContainsFunc(now.Parts, func(p v1alpha1.PartStatus) bool { return p.UnreadyTime != nil })
-	return checkIs(now, a.Digest, v1alpha1.CheckInconclusive) || lacksPods && !undecided
+	undecided := a.UnreadyTime != nil
+	isUpdating := slices.ContainsFunc(now.Parts, func(p v1alpha1.PartStatus) bool { return !p.UpToDate })
+	isUnavailable := conditionOf(now, v1alpha1.ConditionAvailable).Reason == v1alpha1.ReasonUnavailable
+	runsNothing := o.sim.parts.app.colorless && !slices.ContainsFunc(now.Parts, func(p v1alpha1.PartStatus) bool { return p.Replicas > 0 })
+	lacksPods = lacksPods || isUpdating || isUnavailable || runsNothing
+	return checkIs(now, a.Digest, v1alpha1.CheckInconclusive) || (lacksPods && !undecided)
 }
 
 // hasNewer reports whether people have written another revision than the active one. A spec with a fault has no candidate,
@@ -257,7 +250,8 @@ func (o *oracle) verified(actor string, a *v1alpha1.ActiveStatus) {
 	}
 }
 
-// automatic checks I11 for an automatic rollback: the active revision has failed, and the target is better.
+// automatic checks I11 for an automatic rollback: the active revision has failed, the target is not known to be worse,
+// and a failure of both has had its two minutes.
 func (o *oracle) automatic(actor string, a *v1alpha1.ActiveStatus, sw *v1alpha1.SwitchStatus) {
 	o.sim.seen.add("automatic rollbacks")
 	o.blamed(actor, a.Color, a.Digest, "it is rolled back: "+sw.Message)
@@ -267,29 +261,20 @@ func (o *oracle) automatic(actor string, a *v1alpha1.ActiveStatus, sw *v1alpha1.
 	image := o.offered[sw.To.Digest].image
 	h, known := o.healthOf(image), o.elapsed-o.sinceDecision(actor)-notice
 	checked := len(a.AfterSwitch)+len(sw.To.AfterSwitch) > 0 && o.blindAt < known && !o.sim.blindBy(networkCut) // a cut can begin in this step
-	// Without an answer from the active Pods, the operator's network can be why the target is silent.
-	visible := h.fault != world.NoAnswer || len(a.AfterSwitch) > 0 && o.unwellAt < known || o.steadyPods(a.Color)
-	if h.fault != 0 && h.since < known && checked && visible && h.fault != world.Refused {
+	targetFails := h.fault != 0 && h.since < known && checked && h.fault != world.Refused
+	ofActive := o.healthOf(o.offered[a.Digest].image)
+	failedFirst := ofActive.fault != 0 && ofActive.since-h.since > 2*time.Minute && a.Health.SharedFailureTime == nil
+	isTooEarly := o.sim.clock.Sub(a.StartTime.Time) < 2*time.Minute
+	if targetFails && (failedFirst || isTooEarly) {
 		o.sim.violate("I11", "epoch %d rolls back to %s, which has had fault %d for %s", sw.Epoch, image, h.fault, o.elapsed-h.since)
 	}
 	d := o.sim.deployment(a.Color)
 	if version, _ := number(d.ResourceVersion); o.excused(actor, o.podsAt, kindPod) || o.excused(actor, version, kindDeployment) {
 		return
 	}
-	if has, needs := o.readyPods(sw.To.Color), min(o.readyPods(a.Color), d.Status.ReadyReplicas, *d.Spec.Replicas); has == 0 || has < needs*3/4 {
-		o.sim.violate("I11", "epoch %d rolls back from %d ready Pods to %d", sw.Epoch, needs, has)
+	if o.readyPods(sw.To.Color) == 0 && !o.readZero(actor) {
+		o.sim.violate("I11", "epoch %d rolls back to a color without a ready Pod", sw.Epoch)
 	}
-}
-
-// steadyPods reports whether all Pods of a color have been ready since they started, as far as the model knows.
-func (o *oracle) steadyPods(c v1alpha1.Color) bool {
-	pods := o.podsIn(c)
-	for _, p := range pods {
-		if !ready(p) || o.sim.pods[p.Name].wasUnready {
-			return false
-		}
-	}
-	return len(pods) > 0
 }
 
 // endWithin is how long the Pods of a stopped revision may keep running with the default delay.

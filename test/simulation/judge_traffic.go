@@ -99,12 +99,16 @@ func (o *oracle) moved(r record) {
 		o.routedToLegacy(r)
 		return
 	}
-	if r.before.GetLabels()[v1alpha1.ReleaseLabel] == "" && selector[v1alpha1.RevisionLabel] != "" {
+	if !isOurs(r.before) && !isOurs(after) && selector[v1alpha1.RevisionLabel] != "" {
 		o.narrowed(r)
 		return
 	}
 	color := selector[v1alpha1.ColorLabel]
-	if len(route(after)) != 2 || selector[v1alpha1.ReleaseLabel] != releaseName {
+	wantedKeys := 2
+	if color != "" && color != v1alpha1.ColorNone {
+		wantedKeys++ // the revision
+	}
+	if len(route(after)) != wantedKeys || selector[v1alpha1.ReleaseLabel] != releaseName {
 		o.sim.violate("I4", "Service %s gets the wrong selector %v", after.Name, selector)
 	}
 	if color == v1alpha1.ColorNone {
@@ -140,7 +144,7 @@ func (o *oracle) moved(r record) {
 	o.moves[m] = r.version
 	o.content(r.actor, c)
 	if !c.moved && !c.keepsActive() {
-		o.leftBehind(c)
+		o.leftBehind(c, selector)
 	}
 	o.listed(c, after.Name)
 	o.portsSwitched(after, c)

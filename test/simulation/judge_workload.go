@@ -53,7 +53,7 @@ func (o *oracle) observeDeployment(r record) {
 		o.sim.seen.add("active Deployments restored")
 		return
 	}
-	if harm == scalingToZero && o.readZero(r.actor) {
+	if harm == scalingToZero && (o.readZero(r.actor) || o.stopsFailedWorkload(r.actor, was)) {
 		return
 	}
 	if harm == changeOfTemplate {
@@ -136,7 +136,7 @@ func (o *oracle) rollbackTargetKept(d *appsv1.Deployment, r record, harm string)
 		return
 	}
 	st := rel.Status
-	if st.Active == nil || st.Active.CompletionTime != nil {
+	if st.Active == nil || st.Active.CompletionTime != nil || st.Active.Irreversible {
 		return
 	}
 	former := o.promoted[o.free]
@@ -210,4 +210,16 @@ func (o *oracle) afterStep() {
 		o.sim.violate("I1", "%s is active, but was never promoted", rel.Status.Active.Digest)
 	}
 	o.runsAsApproved(rel.Status.Active)
+}
+
+// stopsFailedWorkload reports whether I2 lets the operator scale an active Deployment to zero: it has failed, and has no ready Pod.
+func (o *oracle) stopsFailedWorkload(actor string, d *appsv1.Deployment) bool {
+	run := o.sim.operatorNamed(actor).run
+	active := cmp.Or(run.wrote, run.read).Status.Active
+	if active == nil || active.Stopped == nil || d.Name != releaseName+"-"+string(active.Color) {
+		return false
+	}
+	o.sim.seen.add("failed workloads stopped")
+	hasFailed := o.healthOf(held(d)).failed || o.meddled(active.Color)
+	return hasFailed && (o.readyPods(active.Color) == 0 || o.excused(actor, o.podsAt, kindPod))
 }

@@ -28,15 +28,15 @@ func (s *sim) lingers(p *corev1.Pod) bool {
 	return s.clock.Before(facts.endsAt)
 }
 
-// leftBehind checks I1: no Pod of another revision runs in the color that a switch selects. It
+// leftBehind checks I1: a switch selects no Pod of another revision in its color. Even a terminating one
 // would get traffic while no other Pod is ready.
-func (o *oracle) leftBehind(c *commitment) {
+func (o *oracle) leftBehind(c *commitment, selector map[string]string) {
 	name := releaseName + "-" + string(c.to.Color)
 	if _, changed := o.tampered[name]; changed {
 		return // by somebody who bypasses admission and can do so at any time
 	}
 	for _, p := range live[*corev1.Pod](o.sim, kindPod, nil) {
-		if led := p.Labels[v1alpha1.ReleaseLabel] == releaseName && p.Labels[v1alpha1.ColorLabel] == string(c.to.Color); led && (imageOf(p) != c.image || o.sim.movedOn(p, o.offered[c.to.Digest].runs)) {
+		if led := matches(selector, p.Labels) && p.Labels[v1alpha1.ColorLabel] == string(c.to.Color); led && (imageOf(p) != c.image || o.sim.movedOn(p, o.offered[c.to.Digest].runs)) {
 			o.sim.violate("I1", "epoch %d switches to %s, but its Pod %s still runs %s", c.epoch, c.to.Color, p.Name, p.Spec.Containers[0].Image)
 		}
 	}

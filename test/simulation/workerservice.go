@@ -80,7 +80,11 @@ func (o *oracle) routeOf(service string, revision *v1alpha1.RevisionStatus) map[
 	if workload != releaseName || o.sim.parts.app.colorless {
 		return map[string]string{v1alpha1.ReleaseLabel: releaseName, v1alpha1.PartLabel: workload}
 	}
-	return map[string]string{v1alpha1.ReleaseLabel: releaseName, v1alpha1.ColorLabel: string(revision.Color)}
+	return map[string]string{
+		v1alpha1.ReleaseLabel:  releaseName,
+		v1alpha1.ColorLabel:    string(revision.Color),
+		v1alpha1.RevisionLabel: revision.Label(),
+	}
 }
 
 // selectsRevision reports whether a Service selects its workload in a revision, alone or during an overlap.

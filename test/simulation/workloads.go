@@ -34,9 +34,8 @@ type podFacts struct {
 	port int32
 	// startAt is when its container starts, and readyAt when a healthy one is ready.
 	startAt, readyAt time.Time
-	// crashedUntil is when its container runs again after a crash. wasUnready is true after any failure of it.
+	// crashedUntil is when its container runs again after a crash.
 	crashedUntil time.Time
-	wasUnready   bool
 	// lostAt is when its node was lost. silent is true once Kubernetes has stopped it, and leftAt is the version
 	// that shows this.
 	lostAt time.Time
@@ -325,7 +324,7 @@ func (s *sim) podStatus(p *corev1.Pod) {
 	}
 	s.setCondition(next, corev1.PodScheduled, scheduled)
 	if scheduled {
-		next.Status.PodIP, facts.wasUnready = facts.ip, facts.wasUnready || ready(p) && !containers[0].Ready
+		next.Status.PodIP = facts.ip
 		s.setCondition(next, corev1.ContainersReady, containers[0].Ready)
 		s.setCondition(next, corev1.PodReady, containers[0].Ready)
 	}

@@ -257,9 +257,7 @@ func TestCandidateDoesNotWaitForALostNode(t *testing.T) {
 	tables.Step(t, All(WithCandidate, OtherPodInGreen), func(_ *Case, s *State) { s.deleteOutdatedPods() }, []Row{
 		{"the Pod still runs", AsIs, NoEffect},
 		{"Kubernetes has missed its node", func(p *Case) { p.Green.Pods[0].OnLostNode = true }, "DeletePod"},
-		{"its node has had enough time", deleted(45, 30), "DeletePod(Now)"},
-		{"its node may be slow", deleted(40, 30), "wake 5s"},
-		{"it has a long grace period", deleted(600, 600), "wake 15s"},
+		{"the Services do not select it, however long it terminates", deleted(600, 30), NoEffect},
 		{"only a finalizer keeps it", deleted(45, 0), NoEffect},
 		{"it has ended", All(deleted(45, 30), func(p *Case) { p.Green.Pods[0].Ended = true }), NoEffect},
 		{"it has the revision of the candidate", All(deleted(45, 30), func(p *Case) { p.Green.Pods[0].RevisionHash = p.Green.RevisionHash }), NoEffect},

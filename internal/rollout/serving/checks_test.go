@@ -35,11 +35,10 @@ func TestRecordingResults(t *testing.T) {
 
 func TestAPodOutOfReachIsReported(t *testing.T) {
 	ask := func(p *Case, s *State) any {
-		s.out.DeclareChecks(v1alpha1.StageAfterSwitch, "d1", 0, p.Status.Active.AfterSwitch, p.Environment(Blue), world.Uniform(1), nil)
-		return s.judgeChecks(previousHealth{isWatched: true})
+		return s.judgeRevisions().Failure.Cause
 	}
 	tables.Answer(t, liveCheck(v1alpha1.CheckInconclusive), ask, []Row{
-		{"a query has no data", AsIs, "check live"},
-		{"no packet reaches a Pod", func(p *Case) { p.CheckResults[0].Unreachable = world.NoAnswer }, "check live, alarm ChecksUnreachable, +checks"},
+		{"a query has no data", AsIs, "check live, +checks"},
+		{"no packet reaches a Pod", func(p *Case) { p.CheckResults[0].Unreachable = world.Unreachable }, "check live, alarm ChecksUnreachable, +checks"},
 	})
 }

@@ -137,7 +137,7 @@ func TestCheckingAWorker(t *testing.T) {
 		{"it has the active content", AsIs, "[{mail-1 10.0.0.9 80}] false"},
 		{"it has older content", func(p *Case) { p.Status.Parts[0].Written = "" }, "[] false"},
 		{"it answers wrongly", fails(0), "[{mail-1 10.0.0.9 80}] true"},
-		{"a NetworkPolicy may hide it", fails(world.NoAnswer), "[{mail-1 10.0.0.9 80}] false"},
+		{"a NetworkPolicy may hide it", fails(world.Unreachable), "[{mail-1 10.0.0.9 80}] false"},
 	} {
 		p := Stable()
 		All(checked, row.Given)(p)

@@ -5,6 +5,7 @@ package serving
 
 import (
 	"testing"
+	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	. "github.com/countersign/countersign/internal/rollout/internal/stagetest"
@@ -54,20 +55,25 @@ func TestRestoringARevision(t *testing.T) {
 		{"another revision", func(p *Case) { p.Green.RevisionHash = "r2" }, "restoring, ApplyDeployment(green r0 3)"},
 		{"a restarted Deployment", func(p *Case) { p.Green.Restarts = 1 },
 			"restoring, switch Rollback green, reread green, event RollbackStarted"},
-		{"scaled to zero", func(p *Case) { p.Green.Replicas = 0 }, "restoring, Scale(green 3)"},
-		{"a Pod of another revision", OtherPodInGreen, "restoring, DeletePod"},
+		{"scaled to zero", All(GreenDown, func(p *Case) { p.Green.Replicas = 0 }), "restoring, Scale(green 3)"},
+		{"a Pod with its label and other content", OtherPodInGreen, "restoring"},
 	})
 }
 
-func TestEndingPodsBeforeARollback(t *testing.T) {
-	ask := func(p *Case, s *State) any { return s.endOutdatedPods(p.Environment(Green), world.Uniform(3)) }
-	tables.Answer(t, All(WithPrevious, OtherPodInGreen), ask, []Row{
-		{"it runs", AsIs, "true, DeletePod"},
-		{"the Deployment is still replacing it", GreenDown, "true"},
-		{"it has ended", func(p *Case) { p.Green.Pods[0].Ended = true }, "false"},
-		{"it terminates", func(p *Case) { p.Green.Pods[0].Terminating, p.Green.Pods[0].DeletionTime = true, Ago(10).Time }, "true, wake 20s"},
-		{"it terminates too slowly", func(p *Case) { p.Green.Pods[0].Terminating, p.Green.Pods[0].DeletionTime = true, Ago(30).Time },
-			"true, DeletePod(Now)"},
+func TestFreeingCapacityForARollback(t *testing.T) {
+	deleted := func(secondsAgo time.Duration) func(*Case) {
+		return func(p *Case) {
+			p.Green.Pods[0].DeletionTime = Ago(secondsAgo).Time
+			p.Green.Pods[0].GracePeriod = time.Hour
+		}
+	}
+	noRoom := func(p *Case) { p.Green.Pods[1].Unschedulable = true }
+	step := func(p *Case, s *State) { s.freeCapacityForRollback(p.Environment(Green)) }
+	tables.Step(t, All(WithPrevious, OtherPodInGreen), step, []Row{
+		{"there is room", deleted(600), NoEffect},
+		{"the Deployment is still replacing it", noRoom, NoEffect},
+		{"it terminates", All(noRoom, deleted(10)), "wake 20s"},
+		{"it terminates too slowly", All(noRoom, deleted(30)), "DeletePod(Now)"},
 	})
 }
 

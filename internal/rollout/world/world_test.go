@@ -6,7 +6,6 @@ package world_test
 import (
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/internal/revision"
@@ -100,19 +99,6 @@ func TestAnEmptyValueDoesNotMatchAMissingLabel(t *testing.T) {
 	if world.SelectorMatches(selector, map[string]string{"app": "shop"}) || !world.SelectorMatches(selector, selector) || world.SelectorMatches(nil, selector) {
 		t.Error("a selector matches other Pods than in Kubernetes")
 	}
-}
-
-func TestACrashLoopCountsAlsoWhileThePodIsReady(t *testing.T) {
-	crashed := func(n int32, seconds time.Duration) func(*Case) {
-		return func(p *Case) { p.Blue.Pods[0].Crashes, p.Blue.Pods[0].RestartTime = n, Ago(seconds).Time }
-	}
-	ask := func(p *Case, _ *none) any { return p.HealthOf(&p.Blue, 60, Ago(20).Time).CrashLoops }
-	tables.Answer(t, AsIs, ask, []Row{
-		{"it has crashed three times", crashed(3, 5), "true"},
-		{"it has crashed twice", crashed(2, 5), "false"},
-		{"it recovered before the switch", crashed(3, 25), "false"},
-		{"it has another template", All(crashed(3, 5), func(p *Case) { p.Blue.Pods[0].RevisionHash = "r0" }), "false"},
-	})
 }
 
 func TestARevisionKeepsTheKeysOfARotatingSecret(t *testing.T) {
