@@ -262,7 +262,7 @@ func TestReturnToAPlainDeployment(t *testing.T) {
 	})
 	for _, step := range [][2]string{
 		{"deployments", `{"spec":{"paused":false}}`},
-		{"services", `{"spec":{"selector":{"countersign.dev/release":null,"countersign.dev/color":null}}}`},
+		{"services", `{"spec":{"selector":{"countersign.dev/release":null,"countersign.dev/color":null,"countersign.dev/revision":null}}}`},
 	} {
 		if _, err := s.people["dev"].resource(step[0], s.Namespace).Patch(framework.Context(), shopName, types.StrategicMergePatchType, []byte(step[1]), metav1.PatchOptions{}); err != nil {
 			t.Fatal(err)

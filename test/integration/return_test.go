@@ -16,6 +16,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/intstr"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/internal/revision"
@@ -55,9 +56,14 @@ func (s *shop) serviceWith(t *testing.T, app string, changes ...func(*unstructur
 	return o
 }
 
+// awaitSelector also expects the revision label of the Pods in the wanted color.
 func (s *shop) awaitSelector(t *testing.T, want map[string]string) {
 	t.Helper()
 	framework.Eventually(t, fmt.Sprint("Service shop selects ", want), func() error {
+		want := maps.Clone(want)
+		for _, pod := range s.Pods(t, client.MatchingLabels{v1alpha1.ColorLabel: want[v1alpha1.ColorLabel]}) {
+			want[v1alpha1.RevisionLabel] = pod.Labels[v1alpha1.RevisionLabel]
+		}
 		if got := s.readService(t).Spec.Selector; !maps.Equal(got, want) {
 			return fmt.Errorf("got %v", got)
 		}
