@@ -6,16 +6,27 @@ package main
 import (
 	"bytes"
 	"compress/gzip"
+	"context"
 	"encoding/base64"
 	"fmt"
+	"net/http"
+	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/cli-runtime/pkg/genericiooptions"
+	"k8s.io/client-go/rest"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/yaml"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/cmd/kubectl-countersign/command"
+	"github.com/countersign/countersign/internal/client/session"
 )
 
 func deploymentManifest(name string) string {
@@ -53,7 +64,47 @@ func TestInitNeedsNoClusterForAFile(t *testing.T) {
 	if err := os.WriteFile(file, []byte(deploymentManifest("web")), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if got := outputOf(t, "kubectl-countersign", "init", "-f", file); !strings.Contains(got, "workloadRef: {name: web}") {
-		t.Errorf("init prints\n%s", got)
+	silent := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() }))
+	defer silent.Close()
+	for name, connect := range map[string]session.Connect{
+		"no kubeconfig":   func(string) (*session.Session, error) { return nil, os.ErrNotExist },
+		"a silent server": func(string) (*session.Session, error) { return session.New(&rest.Config{Host: silent.URL}, "shop") },
+	} {
+		streams, _, out, errOut := genericiooptions.NewTestIOStreams()
+		root := command.New(streams, command.Terminal{}, connect)
+		root.SetArgs([]string{"init", "-f", file})
+		ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
+		err := root.ExecuteContext(ctx)
+		if err != nil || ctx.Err() != nil {
+			t.Errorf("%s: init returns %v, and its context has %v", name, err, ctx.Err())
+		}
+		cancel()
+		if !strings.Contains(out.String(), "workloadRef: {name: web}") || !strings.Contains(errOut.String(), "could not read the policies") {
+			t.Errorf("%s: init prints\n%s\nand warns %q", name, out, errOut)
+		}
+	}
+}
+
+func TestInitWritesWhatThePoliciesRequire(t *testing.T) {
+	const manifests = `
+{apiVersion: apps/v1, kind: Deployment, metadata: {name: web}, spec: {template: {metadata: {labels: {app: web}}}}}
+---
+{apiVersion: v1, kind: Service, metadata: {name: web}, spec: {selector: {app: web}, ports: [{port: 80}]}}`
+	for minimum, want := range map[int]string{60: "observationSeconds: 900 ", 1200: "observationSeconds: 1200 "} {
+		var objects []client.Object
+		add := func(object client.Object, name, spec string) {
+			if err := yaml.UnmarshalStrict([]byte("metadata: {name: "+name+"}\nspec: {"+spec+"}"), object); err != nil {
+				t.Fatal(err)
+			}
+			objects = append(objects, object)
+		}
+		const policy = "namespaces: [%s], rules: [{name: qa, groups: [qa]}], requirements: {checkTemplates: [%s], minObservationSeconds: %d}"
+		add(&v1alpha1.ApprovalPolicy{}, "ours", fmt.Sprintf(policy, "shop", "healthy, errors", minimum))
+		add(&v1alpha1.ApprovalPolicy{}, "theirs", fmt.Sprintf(policy, "wiki", "audit", 3000))
+		add(&v1alpha1.CheckTemplate{}, "healthy", "readinessProbe: true")
+		add(&v1alpha1.CheckTemplate{}, "errors", "prometheus: {query: up}, periodSeconds: 300")
+		sit(t, objects).wants(t, strings.NewReader("---"+manifests), "init -f -", true, want,
+			"\n    beforeSwitch:\n    - {name: healthy, templateRef: {name: healthy}}",
+			"\n    afterSwitch:\n    - {name: errors, templateRef: {name: errors}}")
 	}
 }

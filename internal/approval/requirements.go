@@ -110,21 +110,60 @@ func templateProblems(spec resolved.Spec, routes []v1alpha1.RoutedService, name 
 		return nil
 	}
 
-	// These are the defaults of the CRD schema.
-	want := template.Spec.Fill(v1alpha1.Check{PeriodSeconds: 5, TimeoutSeconds: 1, SuccessThreshold: 1, FailureThreshold: 3})
+	want := defaultCheck(template)
 	has := template.Spec.Fill(checksInField[i])
 	if !isAfterSwitch { // a later start only gives the Pods time to warm up
 		want.InitialDelaySeconds = has.InitialDelaySeconds
 	}
 	problems := otherSettings(fmt.Sprintf("%s[name=%s]", field, has.Name), name, has, want)
 
-	// The observation waits for a Job. Other checks need the time to fail.
-	secondsToFail := want.InitialDelaySeconds + want.FailureThreshold*want.PeriodSeconds
-	if isAfterSwitch && want.Job == nil && spec.Written.ObservationSeconds < secondsToFail {
+	if minimum := minObservationSeconds(template); spec.Written.ObservationSeconds < minimum {
 		problems = append(problems, fmt.Sprintf("spec.observationSeconds is %d, which is too short for CheckTemplate %s; write at least %d",
-			spec.Written.ObservationSeconds, name, secondsToFail))
+			spec.Written.ObservationSeconds, name, minimum))
 	}
 	return problems
+}
+
+// defaultCheck applies the defaults of the CRD schema.
+func defaultCheck(template *v1alpha1.CheckTemplate) v1alpha1.Check {
+	return template.Spec.Fill(v1alpha1.Check{PeriodSeconds: 5, TimeoutSeconds: 1, SuccessThreshold: 1, FailureThreshold: 3})
+}
+
+// minObservationSeconds is the time that a required check needs to fail. A Job needs none, because the observation waits for it.
+//
+//guard:i6
+func minObservationSeconds(template *v1alpha1.CheckTemplate) int32 {
+	check := defaultCheck(template)
+	if !runsAfterSwitch(template) || check.Job != nil {
+		return 0
+	}
+	return check.InitialDelaySeconds + check.FailureThreshold*check.PeriodSeconds
+}
+
+// RequiredChecks is what a spec needs to satisfy LacksTemplates and LacksObservation.
+type RequiredChecks struct {
+	// BeforeSwitch and AfterSwitch are names of CheckTemplates.
+	BeforeSwitch, AfterSwitch []string
+	ObservationSeconds        int32
+}
+
+// RequiredChecksOf puts a template that does not exist after the switch, because every strategy has that stage.
+func RequiredChecksOf(policies []Policy, templates []v1alpha1.CheckTemplate) (required RequiredChecks) {
+	for i := range policies {
+		required.ObservationSeconds = max(required.ObservationSeconds, policies[i].MinObservationSeconds)
+	}
+	for _, name := range RequiredTemplates(policies) {
+		switch i := slices.IndexFunc(templates, func(t v1alpha1.CheckTemplate) bool { return t.Name == name }); {
+		case i < 0:
+			required.AfterSwitch = append(required.AfterSwitch, name)
+		case runsAfterSwitch(&templates[i]):
+			required.AfterSwitch = append(required.AfterSwitch, name)
+			required.ObservationSeconds = max(required.ObservationSeconds, minObservationSeconds(&templates[i]))
+		default:
+			required.BeforeSwitch = append(required.BeforeSwitch, name)
+		}
+	}
+	return required
 }
 
 // runsAfterSwitch reports whether a required template belongs in spec.checks.afterSwitch. That is the default for a query.

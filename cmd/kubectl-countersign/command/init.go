@@ -9,12 +9,15 @@ import (
 	"fmt"
 	"os"
 	"slices"
+	"time"
 
 	"github.com/spf13/cobra"
 	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/cmd/kubectl-countersign/scaffold"
+	"github.com/countersign/countersign/internal/approval"
 	"github.com/countersign/countersign/internal/workload/helmrelease"
 )
 
@@ -40,6 +43,10 @@ func (p *plugin) initCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
+			options.Required, err = p.readRequiredChecks(cmd.Context())
+			if err != nil {
+				_, _ = fmt.Fprintln(p.ErrOut, "Warning: could not read the policies, so the Release may lack required checks:", err)
+			}
 			text, err := scaffold.Write(manifests, options)
 			if err != nil {
 				return err
@@ -50,6 +57,7 @@ func (p *plugin) initCommand() *cobra.Command {
 	}
 	cmd.Long = cmd.Short + ".\n\n" +
 		"The Release lists the Services, workers, CronJobs and hooks. Its comments say what stays outside the gate.\n" +
+		"It includes the checks that the namespace's ApprovalPolicies require.\n" +
 		"The command changes nothing. With a file, it needs no cluster."
 	cmd.Flags().StringVarP(&file, "filename", "f", "", "File with the rendered manifests, or - for the standard input")
 	cmd.Flags().StringVar(&options.Main, "main", "", "Deployment that runs as blue and green. Defaults to the only one with a Service")
@@ -91,4 +99,24 @@ func (p *plugin) readHelmRelease(ctx context.Context, name string) (scaffold.Man
 	// An interrupted upgrade can leave two deployed revisions.
 	newest := slices.MaxFunc(secrets.Items, func(a, b corev1.Secret) int { return a.CreationTimestamp.Compare(b.CreationTimestamp.Time) })
 	return scaffold.ReadHelmRelease(newest.Data)
+}
+
+// policyReadTimeout is short, because init also has to work without a cluster.
+const policyReadTimeout = 3 * time.Second
+
+func (p *plugin) readRequiredChecks(ctx context.Context) (approval.RequiredChecks, error) {
+	s, err := p.connect()
+	if err != nil {
+		return approval.RequiredChecks{}, err
+	}
+	ctx, cancel := context.WithTimeout(ctx, policyReadTimeout)
+	defer cancel()
+	var policies v1alpha1.ApprovalPolicyList
+	var templates v1alpha1.CheckTemplateList
+	for _, list := range []client.ObjectList{&policies, &templates} {
+		if err := s.Client.List(ctx, list); err != nil {
+			return approval.RequiredChecks{}, err
+		}
+	}
+	return approval.RequiredChecksOf(approval.Applicable(policies.Items, s.Namespace), templates.Items), nil
 }

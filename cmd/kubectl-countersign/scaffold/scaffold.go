@@ -24,6 +24,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/intstr"
 
 	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/approval"
 	"github.com/countersign/countersign/internal/rollout/checklist"
 	"github.com/countersign/countersign/internal/workload/hook"
 	"github.com/countersign/countersign/internal/workload/servicespec"
@@ -35,6 +36,8 @@ type Options struct {
 	Name string
 	// Main names the Deployment that gets two colors. It defaults to the only Deployment that a Service selects.
 	Main string
+	// Required is what the namespace's ApprovalPolicies require. It defaults to nothing.
+	Required approval.RequiredChecks
 }
 
 // application has the objects that a Release can list, and collects the text of that Release.
@@ -47,6 +50,8 @@ type application struct {
 	main *appsv1.Deployment
 	// hasColors is true if two versions of main can run behind a Service. Otherwise main is a worker.
 	hasColors bool
+	// listsServices is true if the Release has spec.services, which checks need.
+	listsServices bool
 	draft
 }
 
@@ -83,6 +88,7 @@ func Write(manifests Manifests, options Options) (string, error) {
 	a.addServices()
 	a.addWorkersAndCronJobs(toLabel(name, v1alpha1.MaxName))
 	a.addSteps()
+	a.addChecks(options.Required)
 	a.nameOtherWorkloads()
 	return a.printRelease(name), nil
 }
@@ -213,6 +219,7 @@ func (a *application) addServices() {
 		}
 		entries = append(entries, e)
 	}
+	a.listsServices = len(entries) > 0
 	a.addList("services", maxServices, entries)
 }
 

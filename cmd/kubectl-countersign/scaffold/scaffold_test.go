@@ -12,6 +12,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/internal/approval"
 )
 
 func manifest(apiVersion, kind, metadata, spec string) string {
@@ -118,6 +119,13 @@ spec:
   # config:
   #   live:
   #   - {kind: Secret, name: key}
+  # Without afterSwitch checks, a rollback follows crashes and failed probes, but not errors or latency.
+  # Check a real route, and use these CheckTemplates if your cluster has them (kubectl get checktemplates):
+  # checks:
+  #   afterSwitch:
+  #   - {name: route, http: {port: YOUR-PORT, path: /YOUR/ROUTE}}
+  #   - {name: success-rate, templateRef: {name: success-rate}}
+  #   - {name: latency, templateRef: {name: latency}}
 `
 	if got := write(t, input, Options{Main: "shop"}); got != want {
 		t.Errorf("got\n%s\nwant\n%s", got, want)
@@ -136,7 +144,9 @@ func TestWrite(t *testing.T) {
 		options     Options
 		has, lacks  string
 	}{
-		{name: "one Deployment with a Service", input: deployment("mail") + shop, has: "\n  workloadRef: {name: shop}", lacks: "#"},
+		{name: "one Deployment with a Service", input: deployment("mail") + shop, lacks: "outside the gate",
+			has: "spec:\n  workloadRef: {name: shop}\n  services:\n  - {name: shop}\n" +
+				"  workers:\n  - {name: mail, workloadRef: {name: mail}}\n  # Without afterSwitch checks"},
 		{name: "two of them", input: shop + api + deployment("mail"), has: "\n  --main shop\n  --main shop-api", lacks: "mail"},
 		{name: "wrong flag", input: shop, options: Options{Main: "web"}, has: "no Deployment web. The choices are:\n  --main shop"},
 		{name: "another name", input: shop, options: Options{Name: "store"}, has: "metadata:\n  name: store"},
@@ -185,5 +195,32 @@ func TestWrite(t *testing.T) {
 				t.Errorf("want no %q in\n%s", row.lacks, got)
 			}
 		})
+	}
+}
+
+func TestRequiredAndSuggestedChecks(t *testing.T) {
+	ready := approval.RequiredChecks{BeforeSwitch: []string{"ready"}, ObservationSeconds: 60}
+	both := approval.RequiredChecks{BeforeSwitch: []string{"ready"}, AfterSwitch: []string{"latency"}}
+	inPlace := deploymentWith("shop", "strategy: {type: Recreate}", "") + service("shop", "shop")
+	uncomment := strings.NewReplacer("# checks:", "checks:", "#   ", "  ")
+	for name, tc := range map[string]struct {
+		input                string
+		required             approval.RequiredChecks
+		written, uncommented string
+	}{
+		"no policy":   {shop, approval.RequiredChecks{}, "", "success-rate latency"},
+		"one stage":   {shop, ready, "ready", "ready success-rate latency"},
+		"both stages": {shop, both, "ready latency", "ready latency success-rate"},
+		"in place":    {inPlace, both, "latency", "latency success-rate"},
+		"no Service":  {deployment("shop"), both, "", ""},
+	} {
+		text := write(t, tc.input, Options{Required: tc.required})
+		for text, want := range map[string]string{text: tc.written, uncomment.Replace(text): tc.uncommented} {
+			var release v1alpha1.Release
+			err := yaml.UnmarshalStrict([]byte(text), &release)
+			if got := strings.Join(release.Spec.Checks.Templates(), " "); err != nil || got != want {
+				t.Errorf("%s: got %q and %v, want %q in\n%s", name, got, err, want, text)
+			}
+		}
 	}
 }

@@ -1,0 +1,59 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package scaffold
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/countersign/countersign/internal/approval"
+)
+
+// defaultObservationSeconds is the default of the CRD schema. A policy's lower minimum is no reason to shorten it.
+const defaultObservationSeconds = 600
+
+// addChecks writes the required checks, and suggests others. The Release stays valid YAML if people uncomment the suggestions.
+func (a *application) addChecks(required approval.RequiredChecks) {
+	if required.ObservationSeconds > defaultObservationSeconds {
+		a.addLine(fmt.Sprintf("observationSeconds: %d # required by an ApprovalPolicy", required.ObservationSeconds))
+	}
+	a.addComment("Without afterSwitch checks, a rollback follows crashes and failed probes, but not errors or latency.")
+	if !a.listsServices {
+		return
+	}
+	if !a.hasColors { // The candidate has no Pods before the switch.
+		required.BeforeSwitch = nil
+	}
+
+	a.addComment("Check a real route, and use these CheckTemplates if your cluster has them (kubectl get checktemplates):")
+	a.addLine(commentIfEmpty(slices.Concat(required.BeforeSwitch, required.AfterSwitch)) + "checks:")
+	if len(required.BeforeSwitch) > 0 {
+		a.addStage("beforeSwitch", required.BeforeSwitch)
+	}
+	a.addStage("afterSwitch", required.AfterSwitch)
+	a.addComment("  - {name: route, http: {port: YOUR-PORT, path: /YOUR/ROUTE}}")
+	for _, template := range []string{"success-rate", "latency"} {
+		if !slices.Contains(required.AfterSwitch, template) {
+			a.addComment(checkEntry(template))
+		}
+	}
+}
+
+func (d *draft) addStage(stage string, templates []string) {
+	d.addLine(commentIfEmpty(templates) + "  " + stage + ":")
+	for _, template := range templates {
+		d.addLine(checkEntry(template) + " # required by an ApprovalPolicy")
+	}
+}
+
+func commentIfEmpty(templates []string) string {
+	if len(templates) == 0 {
+		return "# "
+	}
+	return ""
+}
+
+func checkEntry(template string) string {
+	return fmt.Sprintf("  - {name: %s, templateRef: {name: %s}}", quoteName(toLabel(template, maxEntryName)), quoteName(template))
+}
