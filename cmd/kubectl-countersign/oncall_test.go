@@ -100,7 +100,7 @@ func TestAdviceFitsTheSituation(t *testing.T) {
 		previous(rel)
 		rel.Status.Previous.Unhealthy, rel.Status.Active.FailureTime, rel.Status.Active.CompletionTime = "fails", new(metav1.Now()), nil
 	})
-	if got, _ := bothFail.run(nil, "status", "shop"); strings.Contains(got, "To roll back") || !strings.Contains(got, "it is failing") {
+	if got, _ := bothFail.run(nil, "status", "shop"); !strings.Contains(got, "To roll back") || !strings.Contains(got, "it is failing") {
 		t.Errorf("while both versions fail, the status is:\n%s", got)
 	}
 }

@@ -16,13 +16,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/controllers/release/caches"
-	"github.com/countersign/countersign/internal/approval/receipt"
-	"github.com/countersign/countersign/internal/revision/configcopy"
-	"github.com/countersign/countersign/internal/revision/digest"
-	"github.com/countersign/countersign/internal/rollout/world"
-	"github.com/countersign/countersign/internal/workload/servicespec"
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	discoveryv1 "k8s.io/api/discovery/v1"
@@ -32,6 +25,14 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
+
+	"github.com/countersign/countersign/api/v1alpha1"
+	"github.com/countersign/countersign/controllers/release/caches"
+	"github.com/countersign/countersign/internal/approval/receipt"
+	"github.com/countersign/countersign/internal/revision/configcopy"
+	"github.com/countersign/countersign/internal/revision/digest"
+	"github.com/countersign/countersign/internal/rollout/world"
+	"github.com/countersign/countersign/internal/workload/servicespec"
 )
 
 // gate was intact in the last periodic test. fault is the result of the test before a promotion, if that fails.
@@ -294,6 +295,7 @@ func (r *rig) moveService() {
 	svc := &corev1.Service{}
 	r.must(r.Client.Get(r.Context(), shop, svc))
 	svc.Spec.Selector[v1alpha1.ColorLabel], svc.Annotations[v1alpha1.EpochAnnotation] = "blue", "1"
+	svc.Spec.Selector[v1alpha1.RevisionLabel] = r.release().Status.Candidate.RevisionHash
 	r.must(r.Client.Update(r.Context(), svc))
 }
 

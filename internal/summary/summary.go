@@ -10,7 +10,7 @@
 //	Why               The author writes: “Add the wishlist”
 //	Who wrote it      dana
 //	What was tested   It passed the check smoke
-//	Can it be undone  Yes. It is rolled back automatically if it fails within 10 minutes
+//	Can it be undone  Yes. It is rolled back automatically if its Pods or checks fail within 10 minutes
 //	Who must agree    alice has approved. Still needed: 1 approval from product
 //
 // An author must not be able to keep a change out of the summary. So the package goes through each difference that

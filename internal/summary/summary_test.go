@@ -274,3 +274,22 @@ func TestOtherChangesNeedSomethingBeforeThem(t *testing.T) {
 		}
 	}
 }
+
+func TestDescribeAutomaticRollback(t *testing.T) {
+	const onlyPods = "if it crashes or fails its probes within 10 minutes, but not for errors or latency"
+	const alsoChecks = "if its Pods or checks fail within 10 minutes"
+	for name, tc := range map[string]struct {
+		checks []v1alpha1.Check
+		want   string
+	}{
+		"no checks":       {nil, onlyPods},
+		"readiness probe": {[]v1alpha1.Check{{ReadinessProbe: true}}, onlyPods},
+		"TCP":             {[]v1alpha1.Check{{TCP: &v1alpha1.TCPCheck{}}}, onlyPods},
+		"also HTTP":       {[]v1alpha1.Check{{ReadinessProbe: true}, {HTTP: &v1alpha1.HTTPCheck{}}}, alsoChecks},
+		"Prometheus":      {[]v1alpha1.Check{{Prometheus: &v1alpha1.PrometheusCheck{}}}, alsoChecks},
+	} {
+		if got := DescribeAutomaticRollback(600, tc.checks); got != "It is rolled back automatically "+tc.want {
+			t.Errorf("%s: got %q", name, got)
+		}
+	}
+}

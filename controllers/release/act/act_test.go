@@ -242,19 +242,19 @@ func TestTakeOwnership(t *testing.T) {
 func TestOverlap(t *testing.T) {
 	from, read := routed("shop")
 	c := newCluster(t, from, service("admin"))
-	c.must(release(), effect.ShiftTraffic{Epoch: 4, To: v1alpha1.Green, Slots: allTo(greenSlot), Overlap: true, Services: append(writes("admin"), read)})
+	c.must(release(), effect.ShiftTraffic{Epoch: 4, To: v1alpha1.Green, Revision: "r2", Slots: allTo(greenSlot), Overlap: true, Services: append(writes("admin"), read)})
 	both := map[string]string{v1alpha1.ReleaseLabel: "shop", v1alpha1.RoutableLabel: "true"}
-	if shop, admin := get[corev1.Service](c, "shop"), get[corev1.Service](c, "admin"); !reflect.DeepEqual(shop.Spec.Selector, both) || !reflect.DeepEqual(admin.Spec.Selector, ours("green")) {
+	if shop, admin := get[corev1.Service](c, "shop"), get[corev1.Service](c, "admin"); !reflect.DeepEqual(shop.Spec.Selector, both) || !reflect.DeepEqual(admin.Spec.Selector, ofRevision("green", "r2")) {
 		t.Errorf("I4: they select %v and %v", shop.Spec.Selector, admin.Spec.Selector)
 	}
 }
 
 func TestShiftTraffic(t *testing.T) {
 	c := newCluster(t, service("shop"), service("admin"))
-	c.must(release(), effect.ShiftTraffic{Epoch: 4, To: v1alpha1.Green, Slots: allTo(greenSlot), Services: writes("shop", "admin")})
+	c.must(release(), effect.ShiftTraffic{Epoch: 4, To: v1alpha1.Green, Revision: "r2", Slots: allTo(greenSlot), Services: writes("shop", "admin")})
 	for _, name := range []string{"shop", "admin"} {
 		svc := get[corev1.Service](c, name)
-		if !reflect.DeepEqual(svc.Spec.Selector, ours("green")) || svc.Annotations[v1alpha1.EpochAnnotation] != "4" || svc.Labels[v1alpha1.ReleaseLabel] != "shop" {
+		if !reflect.DeepEqual(svc.Spec.Selector, ofRevision("green", "r2")) || svc.Annotations[v1alpha1.EpochAnnotation] != "4" || svc.Labels[v1alpha1.ReleaseLabel] != "shop" {
 			t.Errorf("I4: %s is %v %v %v", name, svc.Spec.Selector, svc.Labels, svc.Annotations)
 		}
 		if svc.Spec.Ports[0].NodePort != 30080 {
@@ -286,12 +286,12 @@ func TestServicesThatOthersWrite(t *testing.T) {
 			if err := c.Update(t.Context(), changed); err != nil {
 				t.Fatal(err)
 			}
-			err := c.carry(release(), effect.ShiftTraffic{Epoch: 5, To: v1alpha1.Green, Slots: allTo(greenSlot), Services: []world.Seen{read}})
+			err := c.carry(release(), effect.ShiftTraffic{Epoch: 5, To: v1alpha1.Green, Revision: "r2", Slots: allTo(greenSlot), Services: []world.Seen{read}})
 			if apierrors.IsConflict(err) != tc.conflict || (err != nil) != tc.conflict {
 				t.Errorf("got %v, want a conflict: %t", err, tc.conflict)
 			}
 			got := get[corev1.Service](c, "shop")
-			if moved := got.Annotations[v1alpha1.EpochAnnotation] == "5" && reflect.DeepEqual(got.Spec.Selector, ours("green")); moved == tc.conflict {
+			if moved := got.Annotations[v1alpha1.EpochAnnotation] == "5" && reflect.DeepEqual(got.Spec.Selector, ofRevision("green", "r2")); moved == tc.conflict {
 				t.Errorf("it is %v %v", got.Annotations, got.Spec.Selector)
 			}
 			if got.Labels["note"] != changed.Labels["note"] || got.Annotations["note"] != changed.Annotations["note"] {
@@ -329,12 +329,12 @@ func TestShiftTrafficOfAnotherVersion(t *testing.T) {
 			c := newCluster(t, service("shop"), service("admin"))
 			w := writes("shop", "admin")
 			w[0].ResourceVersion = "6"
-			err := c.carry(release(), effect.ShiftTraffic{Epoch: 4, To: v1alpha1.Green, Slots: allTo(greenSlot), Services: w, Policies: policies})
+			err := c.carry(release(), effect.ShiftTraffic{Epoch: 4, To: v1alpha1.Green, Revision: "r2", Slots: allTo(greenSlot), Services: w, Policies: policies})
 			if !apierrors.IsConflict(err) || !strings.Contains(err.Error(), "patch Service prod/shop") {
 				t.Errorf("got %v", err)
 			}
 			for name, moves := range map[string]bool{"shop": false, "admin": policies == nil} {
-				if svc := get[corev1.Service](c, name); reflect.DeepEqual(svc.Spec.Selector, ours("green")) != moves {
+				if svc := get[corev1.Service](c, name); reflect.DeepEqual(svc.Spec.Selector, ofRevision("green", "r2")) != moves {
 					t.Errorf("%s selects %v", name, svc.Spec.Selector)
 				}
 			}
@@ -375,7 +375,7 @@ func TestPoliciesAreReadAgain(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			c := newCluster(t, append(tc.live, service("shop"))...)
 			c.read = tc.read
-			err := c.carry(release(), effect.ShiftTraffic{Epoch: 4, To: v1alpha1.Green, Slots: allTo(greenSlot), Policies: tc.judged, Services: writes("shop")})
+			err := c.carry(release(), effect.ShiftTraffic{Epoch: 4, To: v1alpha1.Green, Revision: "r2", Slots: allTo(greenSlot), Policies: tc.judged, Services: writes("shop")})
 			if (err != nil) != tc.holds || len(c.writes) > 0 == tc.holds {
 				t.Errorf("got %v and writes %v, want held %v", err, c.writes, tc.holds)
 			}
@@ -402,7 +402,7 @@ func TestPromotionComesTooLate(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			c := newCluster(t, policy(), service("shop"))
 			c.actor.Now = func() time.Time { return tc.now }
-			err := c.carry(release(), effect.ShiftTraffic{Epoch: 4, To: v1alpha1.Green, Slots: allTo(greenSlot), Policies: judged, ValidUntil: tc.until, Services: writes("shop")})
+			err := c.carry(release(), effect.ShiftTraffic{Epoch: 4, To: v1alpha1.Green, Revision: "r2", Slots: allTo(greenSlot), Policies: judged, ValidUntil: tc.until, Services: writes("shop")})
 			if errors.Is(err, act.ErrTooLate) != tc.holds || err != nil != tc.holds || act.IsOutdated(err) != tc.holds || len(c.writes) > 0 == tc.holds {
 				t.Errorf("got %v and writes %v, want held %v", err, c.writes, tc.holds)
 			}
@@ -532,5 +532,25 @@ func TestRemoveAnnotations(t *testing.T) {
 	read.UID = "u0"
 	if err := c.carry(read, effect.RemoveAnnotations{Annotations: []string{"team"}}); !apierrors.IsConflict(err) {
 		t.Errorf("of another Release of this name: %v, want a conflict", err)
+	}
+}
+
+func ofRevision(color, revision string) map[string]string {
+	return servicespec.Join(ours(color), map[string]string{v1alpha1.RevisionLabel: revision})
+}
+
+func TestOverlapAndInPlaceSelectorsDropTheRevision(t *testing.T) {
+	inPlace := v1alpha1.Slot{Kind: v1alpha1.Deployment, Workload: "mail"}
+	for slot, want := range map[v1alpha1.Slot]map[string]string{greenSlot: world.SelectorOfBoth("shop"), inPlace: inPlace.Labels("shop")} {
+		from, read := routed("shop")
+		from.Spec.Selector = ofRevision("blue", "r1")
+		read.Selector = from.Spec.Selector
+		c := newCluster(t, from)
+		c.must(release(), effect.ShiftTraffic{
+			Epoch: 4, To: v1alpha1.Green, Revision: "r2", Slots: allTo(slot), Overlap: slot == greenSlot, Services: []world.Seen{read},
+		})
+		if got := get[corev1.Service](c, "shop").Spec.Selector; !reflect.DeepEqual(got, want) {
+			t.Errorf("the Service selects %v, want %v", got, want)
+		}
 	}
 }

@@ -118,3 +118,14 @@ func TestTerminatePodConfirmsWithLiveReads(t *testing.T) {
 		}
 	}
 }
+
+func TestUnroutePod(t *testing.T) {
+	for uid, wantLabels := range map[string]int{"p": 1, "replaced": 4} {
+		c := newCluster(t, newUnapprovedEndpoint().pod)
+		err := c.carry(release(), effect.UnroutePod{Name: "pod", UID: uid})
+		pod := get[corev1.Pod](c, "pod")
+		if len(pod.Labels) != wantLabels || pod.Labels[v1alpha1.ContentLabel] != "a" || pod.DeletionTimestamp != nil {
+			t.Errorf("UID %s: got %v, and the Pod %+v", uid, err, pod.ObjectMeta)
+		}
+	}
+}

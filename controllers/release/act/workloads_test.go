@@ -44,12 +44,12 @@ func TestOrphan(t *testing.T) {
 	c := newCluster(t, service("shop"))
 	c.must(release(),
 		effect.ApplyDeployment{Slot: blueSlot, RevisionHash: "r1", Replicas: 3, Template: release().Spec.Template},
-		effect.ShiftTraffic{Epoch: 4, To: v1alpha1.Blue, Slots: allTo(blueSlot), Services: writes("shop")},
-		effect.OrphanService{Seen: world.Seen{Service: "shop", UID: "u", Selector: ours("blue"), SeenEpoch: 4}})
+		effect.ShiftTraffic{Epoch: 4, To: v1alpha1.Blue, Revision: "r1", Slots: allTo(blueSlot), Services: writes("shop")},
+		effect.OrphanService{Seen: world.Seen{Service: "shop", UID: "u", Selector: ofRevision("blue", "r1"), SeenEpoch: 4}})
 	blue := effect.Ref{Kind: effect.Deployment, Name: "shop-blue", UID: string(get[appsv1.Deployment](c, "shop-blue").UID)}
 	c.must(release(), effect.Orphan{Ref: blue, Owners: []effect.Ref{{Kind: effect.Service, Name: "shop", UID: "u"}}})
 	svc, d := get[corev1.Service](c, "shop"), get[appsv1.Deployment](c, "shop-blue")
-	if len(svc.Labels) > 0 || len(svc.Annotations) > 0 || !reflect.DeepEqual(svc.Spec.Selector, ours("blue")) {
+	if len(svc.Labels) > 0 || len(svc.Annotations) > 0 || !reflect.DeepEqual(svc.Spec.Selector, ofRevision("blue", "r1")) {
 		t.Errorf("the Service is %v %v %v", svc.Labels, svc.Annotations, svc.Spec.Selector)
 	}
 	if len(d.Labels) > 0 || *d.Spec.Replicas != 3 || d.Spec.Template.Labels[v1alpha1.ColorLabel] != "blue" {

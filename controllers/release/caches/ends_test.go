@@ -29,8 +29,9 @@ func TestEvictionByOwnFault(t *testing.T) {
 		pod := &corev1.Pod{Spec: corev1.PodSpec{RestartPolicy: corev1.RestartPolicyAlways, Containers: []corev1.Container{{}}}, Status: tc.status}
 		pod.Status.Conditions = append(pod.Status.Conditions, corev1.PodCondition{Type: corev1.PodReady, Status: corev1.ConditionFalse, LastTransitionTime: at})
 		TrimPod(pod)
-		if got := EvictionByOwnFault(pod); got.Equal(at.Time) != tc.want || (Crash(pod) != "") != tc.want {
-			t.Errorf("%s: got %s and %q", name, got, Crash(pod))
+		got := Faults(pod)
+		if (len(got) == 1) != tc.want || (tc.want && !got[0].ExitTime.Equal(at.Time)) {
+			t.Errorf("%s: got %+v", name, got)
 		}
 	}
 }
@@ -47,13 +48,13 @@ func TestExitWithZero(t *testing.T) {
 		"a server":          {"blue", "", corev1.PodStatus{ContainerStatuses: ended}, 3, true},
 		"its sidecar":       {"blue", "Always", corev1.PodStatus{InitContainerStatuses: ended}, 3, true},
 		"an init container": {"blue", "", corev1.PodStatus{InitContainerStatuses: ended}, 0, false},
-		"a worker":          {"", "", corev1.PodStatus{ContainerStatuses: ended}, 0, true},
+		"a worker":          {"", "", corev1.PodStatus{ContainerStatuses: ended}, 3, true},
 	} {
 		pod := &corev1.Pod{Status: tc.status}
 		pod.Labels = map[string]string{v1alpha1.ColorLabel: tc.color}
 		pod.Spec.InitContainers = []corev1.Container{{Name: "it", RestartPolicy: &tc.restart}}
-		crashes, _ := Crashes(pod)
-		if failed, _ := Unready(pod); crashes != tc.crashes || failed != tc.failed {
+		crashes := firstFault(pod).Exits
+		if failed := hasFailed(pod); crashes != tc.crashes || failed != tc.failed {
 			t.Errorf("%s: got %d crashes, and failed is %t", name, crashes, failed)
 		}
 	}

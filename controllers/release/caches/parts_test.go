@@ -19,7 +19,7 @@ import (
 func TestTheCacheKeepsTheCrashesAndCopiesOfParts(t *testing.T) {
 	copied := v1alpha1.ConfigRef{Kind: v1alpha1.Secret, Name: "shop-db-" + strings.Repeat("a", 32) + ".countersign-copy"}
 	meta := metav1.ObjectMeta{
-		Labels: map[string]string{v1alpha1.ReleaseLabel: "shop", v1alpha1.PartLabel: "mail"}, Annotations: map[string]string{crashesKey: "9", copiesKey: "Secret/forged"},
+		Labels: map[string]string{v1alpha1.ReleaseLabel: "shop", v1alpha1.PartLabel: "mail"}, Annotations: map[string]string{faultsKey: `[{"Exits":9}]`, copiesKey: "Secret/forged"},
 	}
 	spec := corev1.PodSpec{Containers: []corev1.Container{{Name: "app"}}}
 	for _, name := range []string{copied.Name, "live"} {
@@ -35,13 +35,15 @@ func TestTheCacheKeepsTheCrashesAndCopiesOfParts(t *testing.T) {
 	}{
 		"it runs again":       {running, corev1.ContainerStateTerminated{ExitCode: 1}, 2, started},
 		"it waits":            {corev1.ContainerState{}, corev1.ContainerStateTerminated{ExitCode: 1}, 3, time.Time{}},
-		"it ended on purpose": {running, corev1.ContainerStateTerminated{}, 0, time.Time{}},
+		"it ended on purpose": {running, corev1.ContainerStateTerminated{}, 2, started},
 		"its node rebooted":   {running, corev1.ContainerStateTerminated{ExitCode: 255, Reason: "Unknown"}, 0, time.Time{}},
 	} {
 		p := &corev1.Pod{ObjectMeta: *meta.DeepCopy(), Spec: spec}
 		p.Status.ContainerStatuses = []corev1.ContainerStatus{{RestartCount: 2, State: row.state, LastTerminationState: corev1.ContainerState{Terminated: &row.last}}}
 		for trims := range 3 {
-			if n, restarted := Crashes(p); n != row.crashes || !restarted.Equal(row.restarted) || !slices.Equal(Copies(p, p.Spec), []v1alpha1.ConfigRef{copied}) {
+			n := firstFault(p).Exits
+			restarted := firstFault(p).RestartTime
+			if n != row.crashes || !restarted.Equal(row.restarted) || !slices.Equal(Copies(p, p.Spec), []v1alpha1.ConfigRef{copied}) {
 				t.Errorf("%s, trimmed %d times: %d crashes until %s, and the copies %v", name, trims, n, restarted, Copies(p, p.Spec))
 			}
 			TrimPod(p)

@@ -49,7 +49,8 @@ func TestOnlyItsOwnFaultFailsAPod(t *testing.T) {
 		}}
 		tc.change(p)
 		for _, form := range []string{"from the API server", "from the cache"} {
-			if failed, started := Unready(p); failed != tc.failed || (started != nil) != tc.starting {
+			failed := hasFailed(p)
+			if started := StartTime(p); failed != tc.failed || (started != nil) != tc.starting {
 				t.Errorf("%s, %s: failed is %t, and it started at %v", name, form, failed, started)
 			}
 			TrimPod(p)

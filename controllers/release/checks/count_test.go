@@ -47,14 +47,13 @@ func TestRoundIsUnreachableOnlyIfNoPodAnswers(t *testing.T) {
 		state v1alpha1.CheckState
 		fault world.CheckFault
 	}{
-		"no Pod answers":                          {since, []error{late, late}, failed, world.NoAnswer},
-		"all Pods refuse":                         {since, []error{closed, closed}, failed, world.Refused},
-		"one Pod is healthy":                      {since, []error{late, nil}, failed, 0},
-		"one Pod is sick":                         {before, []error{late, sick}, failed, 0},
-		"one Pod of a candidate is late":          {before, []error{late, nil}, unsure, world.NoAnswer},
-		"a quarter of the previous Pods may fail": {effect.StagePrevious, []error{sick, nil, nil, nil}, passed, 0},
-		"a third may not":                         {effect.StagePrevious, []error{sick, nil, nil}, failed, 0},
-		"no active Pod may":                       {since, []error{sick, nil, nil, nil}, failed, 0},
+		"no Pod answers":                 {since, []error{late, late}, failed, world.NoAnswer},
+		"all Pods refuse":                {since, []error{closed, closed}, failed, world.Refused},
+		"one Pod is healthy":             {since, []error{late, nil}, failed, 0},
+		"one Pod is sick":                {before, []error{late, sick}, failed, 0},
+		"one Pod of a candidate is late": {before, []error{late, nil}, unsure, world.NoAnswer},
+		"one previous Pod of four fails": {effect.StagePrevious, []error{sick, nil, nil, nil}, failed, 0},
+		"one active Pod of four fails":   {since, []error{sick, nil, nil, nil}, failed, 0},
 	} {
 		st := runState{run: run(tc.stage, "d1", []string{"a", "b", "c", "d"}[:len(tc.errs)]...)}
 		for range 3 {
@@ -77,7 +76,11 @@ func TestAnswerOfAReplacedPodDoesNotProveThatTheNetworkWorks(t *testing.T) {
 func TestIgnoredFaults(t *testing.T) {
 	for _, err := range []error{late, closed, errors.New("500")} {
 		for _, ignores := range []world.CheckFault{world.NoAnswer, world.Refused, world.WrongAnswer} {
-			got := withTimeout(func(context.Context, Target) error { return err }, Run{IgnoredFaults: ignores})(t.Context(), Target{})
+			ask := func(ctx context.Context, _ Target) error {
+				setConnected(ctx, true)
+				return err
+			}
+			got := withTimeout(ask, Run{IgnoredFaults: ignores})(t.Context(), Target{})
 			if (got == nil) != (faultOf(err) == ignores) {
 				t.Errorf("a run that ignores %d turns %v into %v", ignores, err, got)
 			}
@@ -93,24 +96,24 @@ func TestCount(t *testing.T) {
 		state   v1alpha1.CheckState
 		message string
 	}{
-		"before the switch, one success is too few":   {before, []error{nil}, running, "passed, but has to pass 2 times in a row"},
-		"after the switch, one success is enough":     {since, []error{nil}, passed, "every Pod answered as expected"},
-		"Pods that are not ready do not fail":         {since, []error{errNotReady, errNotReady}, running, errNotReady.Error()},
-		"Pods that are not ready add no failure":      {since, []error{errNotReady, sick}, running, "last attempt failed: 500"},
-		"an unclear result adds no failure":           {since, []error{unclearErrorf("no data"), sick}, running, "last attempt failed: 500"},
-		"a round with replaced Pods changes nothing":  {since, []error{nil, errPodsChanged}, passed, "every Pod answered as expected"},
-		"new Pods can pass after all were replaced":   {since, []error{errPodsChanged, errPodsChanged, errPodsChanged, nil}, passed, "every Pod answered as expected"},
-		"after the switch, a failed check recovers":   {since, []error{sick, sick, nil}, passed, "every Pod answered as expected"},
-		"it does not recover without a success":       {since, []error{sick, sick, errNotReady, unclearErrorf("no data")}, failed, "2 times in a row: 500"},
-		"before the switch, a failure is final":       {before, []error{sick, sick, nil, nil}, failed, "2 times in a row: 500"},
-		"a candidate without an answer does not fail": {before, []error{nil, nil, late, late, late}, unsure, "late"},
-		"one missing answer keeps its success":        {before, []error{nil, nil, late}, passed, "every Pod answered as expected"},
-		"a candidate that refuses fails":              {before, []error{closed, closed}, failed, "2 times in a row: closed"},
-		"a test of the connection never fails":        {effect.StageConnect, []error{closed, closed, closed}, unsure, "closed"},
-		"the previous revision fails with one round":  {effect.StagePrevious, []error{nil, sick}, failed, "500"},
-		"one round does not make it healthy again":    {effect.StagePrevious, []error{sick, nil}, failed, "500"},
-		"failureThreshold rounds do":                  {effect.StagePrevious, []error{sick, nil, nil}, passed, "every Pod answered as expected"},
-		"the state can change without the message":    {since, []error{errNotReady, unclearErrorf("%v", errNotReady)}, unsure, errNotReady.Error()},
+		"before the switch, one success is too few":    {before, []error{nil}, running, "passed, but has to pass 2 times in a row"},
+		"after the switch, one success is enough":      {since, []error{nil}, passed, "every Pod answered as expected"},
+		"Pods that are not ready do not fail":          {since, []error{errNotReady, errNotReady}, running, errNotReady.Error()},
+		"Pods that are not ready add no failure":       {since, []error{errNotReady, sick}, running, "last attempt failed: 500"},
+		"an unclear result adds no failure":            {since, []error{unclearErrorf("no data"), sick}, running, "last attempt failed: 500"},
+		"a round with replaced Pods changes nothing":   {since, []error{nil, errPodsChanged}, passed, "every Pod answered as expected"},
+		"new Pods can pass after all were replaced":    {since, []error{errPodsChanged, errPodsChanged, errPodsChanged, nil}, passed, "every Pod answered as expected"},
+		"after the switch, a failed check recovers":    {since, []error{sick, sick, nil}, passed, "every Pod answered as expected"},
+		"an unclear result is no recovery":             {since, []error{sick, sick, unclearErrorf("no data")}, failed, "2 times in a row: 500"},
+		"before the switch, a failure is final":        {before, []error{sick, sick, nil, nil}, failed, "2 times in a row: 500"},
+		"a candidate without an answer does not fail":  {before, []error{nil, nil, late, late, late}, unsure, "late"},
+		"one missing answer keeps its success":         {before, []error{nil, nil, late}, passed, "every Pod answered as expected"},
+		"a candidate that refuses fails":               {before, []error{closed, closed}, failed, "2 times in a row: closed"},
+		"a test of the connection never fails":         {effect.StageConnect, []error{closed, closed, closed}, unsure, "closed"},
+		"the previous revision has the same threshold": {effect.StagePrevious, []error{nil, sick}, running, "last attempt failed: 500"},
+		"it also recovers with one round":              {effect.StagePrevious, []error{sick, sick, nil}, passed, "every Pod answered as expected"},
+		"a failure ends when no Pod is ready":          {since, []error{sick, sick, errNotReady}, running, errNotReady.Error()},
+		"the state can change without the message":     {since, []error{errNotReady, unclearErrorf("%v", errNotReady)}, unsure, errNotReady.Error()},
 	} {
 		st := runState{run: Run{Stage: tc.stage, Check: v1alpha1.Check{SuccessThreshold: 2, FailureThreshold: 2}}}
 		for _, err := range tc.rounds {

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/internal/rollout/effect"
 	"github.com/countersign/countersign/internal/rollout/world"
 )
 
@@ -22,9 +21,9 @@ func always(fault world.CheckFault) func(Run, Target) Answer {
 
 func TestFailureOfAStoppedPodIsForgotten(t *testing.T) {
 	c := counterOf(v1alpha1.StageBeforeSwitch, "a")
-	c.Round(always(world.Refused), nil, time.Time{})
+	c.Round(always(world.Refused), time.Time{})
 	c.Retarget(Run{Targets: []Target{{Pod: "b"}}, StoppedPod: "other"})
-	c.Round(always(world.Refused), nil, time.Time{})
+	c.Round(always(world.Refused), time.Time{})
 	if r := c.Result(); r.State != v1alpha1.CheckFailed || r.Pod != "a" {
 		t.Errorf("got %+v, want the final failure of Pod a", r)
 	}
@@ -34,34 +33,12 @@ func TestFailureOfAStoppedPodIsForgotten(t *testing.T) {
 	}
 }
 
-func TestFirstAnswerOfThePreviousRevisionRepeatsAFailedCheck(t *testing.T) {
-	active, previous := counterOf(v1alpha1.StageAfterSwitch, "a"), counterOf(effect.StagePrevious, "b")
-	active.Round(always(world.NoAnswer), nil, time.Time{})
-	previous.Round(always(0), []Counter{active}, time.Time{})
-	if r := active.Result(); r.State != v1alpha1.CheckPassed {
-		t.Errorf("the network works again, but the active revision has %+v", r)
-	}
-}
-
 func TestResultSaysWhenTheCheckPassed(t *testing.T) {
 	c := counterOf(v1alpha1.StageAfterSwitch, "a")
 	for i, fault := range []world.CheckFault{0, world.WrongAnswer, 0, 0, world.WrongAnswer, world.NoAnswer} {
-		c.Round(always(fault), nil, time.Unix(int64(i), 0))
+		c.Round(always(fault), time.Unix(int64(i), 0))
 	}
 	if r := c.Result(); r.PassedFrom.Unix() != 2 || r.PassedUntil.Unix() != 4 {
 		t.Errorf("got %+v, want the seconds 2 to 4", r)
-	}
-}
-
-func TestSickPreviousRevisionDoesNotHideAFaultOfTheNetwork(t *testing.T) {
-	active, previous := counterOf(v1alpha1.StageAfterSwitch, "a"), counterOf(effect.StagePrevious, "b")
-	previous.Round(always(world.WrongAnswer), nil, time.Time{})
-	active.Round(always(world.NoAnswer), []Counter{previous}, time.Time{})
-	if r := previous.Result(); r.Unreachable != world.NoAnswer {
-		t.Errorf("the network is down, but the previous revision has %+v", r)
-	}
-	previous.Round(always(world.WrongAnswer), []Counter{active}, time.Time{})
-	if r := active.Result(); r.Unreachable != 0 {
-		t.Errorf("the network works again, but the active revision has %+v", r)
 	}
 }

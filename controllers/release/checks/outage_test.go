@@ -21,8 +21,8 @@ func TestHowSoonAFailureCounts(t *testing.T) {
 	}{
 		"all active Pods":     {all, 5, 3, []string{"old"}, 3 * time.Second},
 		"one of two":          {all[:1], 5, 3, []string{"old"}, 10 * time.Second},
-		"both revisions":      {[]string{"a", "b", "old"}, 5, 3, []string{"old"}, 10 * time.Second},
-		"no previous Pods":    {all, 5, 3, nil, 10 * time.Second},
+		"both revisions":      {[]string{"a", "b", "old"}, 5, 3, []string{"old"}, 3 * time.Second},
+		"no previous Pods":    {all, 5, 3, nil, 3 * time.Second},
 		"a raised period":     {all, 6, 3, []string{"old"}, 12 * time.Second},
 		"a raised threshold":  {all, 5, 4, []string{"old"}, 15 * time.Second},
 		"a lowered threshold": {all, 5, 2, []string{"old"}, 3 * time.Second},
@@ -61,34 +61,13 @@ func TestBlipsOfTwoSecondsFailNoCheck(t *testing.T) {
 	})
 }
 
-func TestTotalFailureAsksThePreviousPodsAgain(t *testing.T) {
+func TestTotalFailureOfThePreviousRevisionCountsAsSoon(t *testing.T) {
 	inBubble(t, func(b *bench) {
-		b.prober.Sync(shop, []Run{run(since, "d2", "a"), run(effect.StagePrevious, "d1", "old")})
-		b.after(time.Second)
-		b.setSick("a", true)
-		b.after(5 * time.Second)
 		b.setSick("old", true)
+		b.prober.Sync(shop, []Run{run(effect.StagePrevious, "d1", "old")})
 		b.after(3 * time.Second)
-		b.wants(running, v1alpha1.CheckFailed)
+		if got := b.prober.Results(shop)[0]; got.State != failed || !got.AllPodsFail {
+			b.Errorf("the result is %+v", got)
+		}
 	})
-}
-
-func TestExtraRoundsNeedPreviousPodsOfTheSameWorkload(t *testing.T) {
-	for workload, want := range map[string]time.Duration{"shop": 3 * time.Second, "mail": 10 * time.Second} {
-		inBubble(t, func(b *bench) {
-			active := run(since, "d2", "a")
-			active.Check.Worker = workload
-			active.Workload = workload
-			previous := run(effect.StagePrevious, "d1", "old")
-			previous.Workload = "shop"
-			b.prober.Sync(shop, []Run{active, previous})
-			b.after(time.Second)
-			b.setSick("a", true)
-			b.after(time.Minute)
-			got := b.prober.Results(shop)[0]
-			if took := got.At.Sub(b.begun) - 5*time.Second; took != want || !got.AllPodsFail {
-				b.Errorf("%s: after %s, want %s, the result became %+v", workload, took, want, got)
-			}
-		})
-	}
 }

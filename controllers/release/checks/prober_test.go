@@ -12,10 +12,10 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/countersign/countersign/api/v1alpha1"
-	"github.com/countersign/countersign/internal/rollout/effect"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/intstr"
+
+	"github.com/countersign/countersign/api/v1alpha1"
 )
 
 // bench is a Prober with virtual time and simulated Pods.
@@ -27,7 +27,7 @@ type bench struct {
 	mu     sync.Mutex
 	sick   map[string]bool
 	silent map[string]bool
-	// hanging has the Pods that do not answer. The value says whether their kernel answers.
+	// hanging has the Pods that do not answer. The value says whether they accept the connection.
 	hanging map[string]bool
 	// during runs during the next request.
 	during func()
@@ -50,12 +50,6 @@ func inBubble(t *testing.T, test func(*bench)) {
 			b.news = append(b.news, time.Since(b.begun))
 		})
 		b.prober.newQuestion = b.question
-		b.prober.isReachable = func(_ context.Context, target Target) bool {
-			b.mu.Lock()
-			defer b.mu.Unlock()
-			kernelAnswers, hangs := b.hanging[target.Pod]
-			return kernelAnswers || !hangs
-		}
 		ctx, stop := context.WithCancel(t.Context())
 		b.stop = stop
 		done := make(chan error, 1)
@@ -84,8 +78,9 @@ func (b *bench) answer(ctx context.Context, target Target) error {
 		during()
 		b.mu.Lock()
 	}
-	switch _, hangs := b.hanging[target.Pod]; {
+	switch accepts, hangs := b.hanging[target.Pod]; {
 	case hangs:
+		setConnected(ctx, accepts)
 		return podError(target, context.DeadlineExceeded)
 	case b.silent[target.Pod]:
 		return unclearErrorf("nobody knows how Pod %s is", target.Pod)
@@ -161,31 +156,6 @@ const (
 	failed  = v1alpha1.CheckFailed
 	unsure  = v1alpha1.CheckInconclusive
 )
-
-// A fault that hits both colors must never look like a fault of the active one, however their rounds are timed.
-func TestBothColorsAreCompared(t *testing.T) {
-	start := func(b *bench, activePeriod, previousPeriod int32) {
-		b.prober.Sync(shop, slices.Concat(
-			with(run(since, "d2", "green"), func(c *v1alpha1.Check) { c.PeriodSeconds, c.FailureThreshold = activePeriod, 1 }),
-			with(run(effect.StagePrevious, "d1", "blue"), func(c *v1alpha1.Check) { c.PeriodSeconds = previousPeriod })))
-		b.after(0)
-		b.setSick("blue", true)
-		b.setSick("green", true)
-	}
-	inBubble(t, func(b *bench) {
-		start(b, 1, 60)
-		b.after(time.Second)
-		b.wants(failed, failed)
-	})
-	inBubble(t, func(b *bench) {
-		start(b, 60, 1)
-		b.after(61 * time.Second)
-		b.setSick("blue", false)
-		b.setSick("green", false)
-		b.after(3 * time.Second)
-		b.wants(passed, passed)
-	})
-}
 
 func TestRecordedFailuresCount(t *testing.T) {
 	inBubble(t, func(b *bench) {
@@ -352,7 +322,7 @@ func TestThresholds(t *testing.T) {
 		},
 		"a failure below the threshold shows in the message": func(b *bench) {
 			b.setSick("a", true)
-			b.prober.Sync(shop, []Run{run(since, "d1", "a")})
+			b.prober.Sync(shop, []Run{run(since, "d1", "a", "b")})
 			b.after(5 * time.Second)
 			b.wants(running)
 			if m := b.prober.Results(shop)[0].Message; m != "last attempt failed: Pod a answered 500" || len(b.news) != 2 { // each failure is recorded

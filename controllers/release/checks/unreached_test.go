@@ -6,11 +6,14 @@ package checks
 import (
 	"context"
 	"net"
+	"net/http/httptrace"
+	"sync/atomic"
 	"testing"
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/internal/rollout/effect"
+	"github.com/countersign/countersign/internal/rollout/world"
 )
 
 func (b *bench) setHanging(pods map[string]bool) {
@@ -32,8 +35,7 @@ func TestALostNodeIsNoFailureOfTheRevision(t *testing.T) {
 		"an active Pod hangs":                  {since, map[string]bool{"a": hangs}, "", failed},
 		"one is lost, and one hangs":           {since, map[string]bool{"a": isLost, "b": hangs}, "", failed},
 		"one is lost, and one answers wrongly": {since, map[string]bool{"a": isLost}, "c", failed},
-		"one previous Pod is lost":             {effect.StagePrevious, map[string]bool{"a": isLost}, "", passed},
-		"most previous Pods are lost":          {effect.StagePrevious, map[string]bool{"a": isLost, "b": isLost}, "", failed},
+		"one previous Pod is lost":             {effect.StagePrevious, map[string]bool{"a": isLost}, "", unsure},
 		"a previous Pod hangs":                 {effect.StagePrevious, map[string]bool{"a": hangs}, "", failed},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -48,28 +50,6 @@ func TestALostNodeIsNoFailureOfTheRevision(t *testing.T) {
 	}
 }
 
-func TestResultSaysSinceWhenAPodIsOutOfReach(t *testing.T) {
-	now := time.Now()
-	st := newRunState(run(effect.StagePrevious, "d1", "a", "b"), now)
-	play := func(errs ...error) (changed bool) {
-		now = now.Add(time.Second)
-		return st.count(st.newRound(st.run, errs, now, false), nil, now)
-	}
-	play(nil, nil)
-	if !play(unreachedError{}, nil) {
-		t.Error("nobody hears of the lost Pod")
-	}
-	first := now
-	play(nil, unreachedError{})
-	if st.result.State != passed || !st.result.UnreachedSince.Equal(first) {
-		t.Errorf("the result is %+v", st.result)
-	}
-	if !play(nil, nil) || !st.result.UnreachedSince.IsZero() {
-		t.Errorf("after the return of the Pod, the result is %+v", st.result)
-	}
-}
-
-// A node can return between a request and the test of the network.
 func TestRoundsWithALostNodeDoNotCountLater(t *testing.T) {
 	inBubble(t, func(b *bench) {
 		b.setHanging(map[string]bool{"a": false})
@@ -81,22 +61,64 @@ func TestRoundsWithALostNodeDoNotCountLater(t *testing.T) {
 	})
 }
 
-func TestKernelAnswersForAnApplicationThatHangs(t *testing.T) {
+// setConnected stands in for the dialer.
+func setConnected(ctx context.Context, isConnected bool) {
+	ctx.Value(connectedKey{}).(*atomic.Bool).Store(isConnected)
+}
+
+func TestResultReportsAnUnreachablePod(t *testing.T) {
+	c := NewCounter(run(since, "d1", "a"), time.Time{})
+	for _, fault := range []world.CheckFault{0, world.Unreachable, 0} {
+		changed := c.Round(always(fault), time.Time{})
+		if got := c.Result(); !changed || got.Failures != 0 || got.MissesPod != (fault != 0) {
+			t.Errorf("after fault %d, changed is %t, and the result is %+v", fault, changed, got)
+		}
+	}
+}
+
+// hangingPod listens on a port, but only its kernel accepts connections.
+func hangingPod(t *testing.T) (*net.TCPListener, []Target) {
+	t.Helper()
 	listener, err := net.ListenTCP("tcp", &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1)})
 	if err != nil {
 		t.Fatal(err)
 	}
-	target := Target{IP: "127.0.0.1", Port: int32(listener.Addr().(*net.TCPAddr).Port)}
-	if !kernelAnswers(t.Context(), target) {
-		t.Error("a port that accepts no connection counts as out of reach")
+	t.Cleanup(func() { _ = listener.Close() })
+	return listener, []Target{{Pod: "a", IP: "127.0.0.1", Port: int32(listener.Addr().(*net.TCPAddr).Port)}}
+}
+
+// askAndTrace runs one round, and counts the attempts to connect to any address.
+func askAndTrace(t *testing.T, check v1alpha1.Check, targets []Target) (int32, error) {
+	var dials atomic.Int32
+	ctx := httptrace.WithClientTrace(t.Context(), &httptrace.ClientTrace{ConnectStart: func(_, _ string) { dials.Add(1) }})
+	check.TimeoutSeconds = 1
+	errs := NewProber(nil, "", nil).askAll(ctx, shop, Run{Stage: since, Check: check, Targets: targets})
+	return dials.Load(), errs[0]
+}
+
+func wantFault(t *testing.T, targets []Target, want world.CheckFault) {
+	t.Helper()
+	for _, check := range []v1alpha1.Check{{HTTP: &v1alpha1.HTTPCheck{Path: "/"}}, {GRPC: &v1alpha1.GRPCCheck{}}} {
+		dials, err := askAndTrace(t, check, targets)
+		if faultOf(err) != want || dials != 1 {
+			t.Errorf("%s: got fault %d (%v) after %d connections, want fault %d after one", kindOf(check), faultOf(err), err, dials, want)
+		}
 	}
-	listener.Close()
-	if !kernelAnswers(t.Context(), target) {
-		t.Error("a closed port counts as out of reach")
-	}
-	over, cancel := context.WithCancel(t.Context())
-	cancel()
-	if kernelAnswers(over, target) {
-		t.Error("a connection without an answer counts as an answer")
+}
+
+func TestPodThatAcceptsOrRefusesIsReachable(t *testing.T) {
+	listener, targets := hangingPod(t)
+	wantFault(t, targets, world.NoAnswer)
+	_ = listener.Close()
+	wantFault(t, targets, world.Refused)
+}
+
+func TestReadinessProbeCheckSendsNoRequest(t *testing.T) {
+	_, targets := hangingPod(t)
+	for want, fallback := range []*v1alpha1.TCPCheck{nil, {}} {
+		dials, err := askAndTrace(t, v1alpha1.Check{ReadinessProbe: true, TCP: fallback}, targets)
+		if err != nil || int(dials) != want {
+			t.Errorf("got %v after %d connections, want a success after %d", err, dials, want)
+		}
 	}
 }

@@ -571,6 +571,29 @@ func TestOrphanedServices(t *testing.T) {
 	}
 }
 
+func TestServicesSelectARevision(t *testing.T) {
+	var services []client.Object
+	for name, revision := range map[string]string{"shop": "r2", "orphaned": "r2", "outdated": "r1"} {
+		svc := service(name, nil)
+		svc.Labels = nil
+		svc.Spec.Selector = map[string]string{v1alpha1.ReleaseLabel: "shop", v1alpha1.ColorLabel: "blue", v1alpha1.RevisionLabel: revision}
+		services = append(services, svc)
+	}
+	rel := release()
+	rel.Status.Active = &v1alpha1.ActiveStatus{RevisionStatus: v1alpha1.RevisionStatus{Color: v1alpha1.Blue, RevisionHash: "r2"}}
+	r := newReader(t, services...)
+	w, err := readWorld(t, rel, r, r)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := w.Services[0]; got.Color != v1alpha1.Blue || got.Revision != "r2" || got.Workload != "shop" {
+		t.Errorf("the listed Service is %+v", got)
+	}
+	if got := w.OrphanedServices; len(got) != 1 || got[0].Name != "orphaned" || got[0].Revision != "r2" {
+		t.Errorf("the orphaned Services are %+v", got)
+	}
+}
+
 func TestErrors(t *testing.T) {
 	for kind, want := range map[string]string{
 		"ApprovalPolicy": "list ApprovalPolicies", "Pod": "list Pods of Release prod/shop", "Deployment": "DeploymentList of Release prod/shop",

@@ -23,6 +23,7 @@ func TestPageShowsHealthAndUndo(t *testing.T) {
 	st := &w.Release.Status
 	st.Active = &v1alpha1.ActiveStatus{RevisionStatus: v1alpha1.RevisionStatus{Digest: "sha256:1", ObservationSeconds: 600}, ObservedSeconds: 150, ObservedTime: &metav1.MicroTime{Time: w.Now.Add(-40 * time.Second)}}
 	st.Previous = &v1alpha1.PreviousStatus{Unhealthy: "check smoke fails"}
+	st.Active.AutomaticRollback = v1alpha1.RollbackTargetUnhealthy
 	st.Checks = []v1alpha1.CheckStatus{{Name: "errors", Digest: "sha256:1", Time: metav1.NewTime(w.Now.Add(-3 * time.Minute))}}
 	st.RolledBack = &v1alpha1.RolledBackStatus{UndoDeadline: &metav1.Time{Time: w.Now.Add(time.Hour)}}
 	page := httptest.NewRecorder()

@@ -14,13 +14,14 @@ import (
 	"testing"
 	"time"
 
+	"github.com/secure-systems-lab/go-securesystemslib/dsse"
+	appsv1 "k8s.io/api/apps/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/internal/approval"
 	"github.com/countersign/countersign/internal/approval/receipt"
 	"github.com/countersign/countersign/internal/text/jsondiff"
-	"github.com/secure-systems-lab/go-securesystemslib/dsse"
-	appsv1 "k8s.io/api/apps/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
 // Text of others in a message never begins a line, where it would look like a message of the operator.
@@ -218,8 +219,9 @@ func TestHealthHasAnAge(t *testing.T) {
 	st := &w.Release.Status
 	st.Active = &v1alpha1.ActiveStatus{RevisionStatus: v1alpha1.RevisionStatus{ObservationSeconds: 600}, ObservedSeconds: 150, ObservedTime: &metav1.MicroTime{Time: w.Now.Add(-40 * time.Second)}}
 	st.Previous = &v1alpha1.PreviousStatus{Unhealthy: "check smoke fails"}
+	st.Active.AutomaticRollback = v1alpha1.RollbackTargetUnhealthy
 	st.Checks = []v1alpha1.CheckStatus{{Name: "errors", State: v1alpha1.CheckPassed, Time: metav1.NewTime(w.Now.Add(-3 * time.Minute))}}
-	contains(t, ReportOf(w).Text(Style{Wide: true}), "The observation ends at about 12:06 UTC", "3 minutes ago", "is not healthy: check smoke fails")
+	contains(t, ReportOf(w).Text(Style{Wide: true}), "The observation ends at about 12:06 UTC", "3 minutes ago", "automatic rollback. check smoke fails")
 	st.Active.ObservedTime = nil
 	contains(t, ReportOf(w).Text(Style{}), "healthy for another 7 minutes 30 seconds")
 }

@@ -35,7 +35,7 @@ type Spec struct {
 	Written v1alpha1.ReleaseSpec
 	// Workloads are in the order of Release.Workloads.
 	Workloads []Workload
-	// Checks have the content of their CheckTemplates. A check with readinessProbe has the request of that probe.
+	// Checks have the content of their CheckTemplates. A check with readinessProbe has a request only if the Pods have no probe.
 	Checks *v1alpha1.Checks
 	// Hooks has the content of the hook Jobs that steps name, by the name in their workloadRef.
 	Hooks map[string]v1alpha1.StepJob

@@ -31,7 +31,7 @@ func decode[T any](t *testing.T, text string) *T {
 func cluster(t *testing.T) (objects resolved.Objects) {
 	t.Helper()
 	objects.AddSource(decode[appsv1.Deployment](t, `{metadata: {name: shop}, spec: {replicas: 4, minReadySeconds: 7, strategy: {type: Recreate},
-		template: {spec: {containers: [{image: "shop:1", readinessProbe: {tcpSocket: {port: 8080}}}]}}}}`))
+		template: {spec: {containers: [{image: "shop:1", ports: [{containerPort: 8080}]}]}}}}`))
 	const job = `jobTemplate: {spec: {template: {spec: {containers: [{image: "cron:1"}]}}}}`
 	objects.AddSource(decode[batchv1.CronJob](t, `{metadata: {name: running}, spec: {`+job+`}}`))
 	objects.AddSource(decode[batchv1.CronJob](t, `{metadata: {name: stopped}, spec: {suspend: true, `+job+`}}`))
@@ -109,7 +109,7 @@ func TestFrom(t *testing.T) {
 	}
 }
 
-func TestChecksUseTheProbeOfTheDeploymentAndTheSpecStaysAsWritten(t *testing.T) {
+func TestChecksUseThePortOfTheDeploymentAndTheSpecStaysAsWritten(t *testing.T) {
 	written := decode[v1alpha1.ReleaseSpec](t, `{services: [{name: shop}], workloadRef: {name: shop},
 		checks: {afterSwitch: [{name: up, templateRef: {name: ready}}]}}`)
 	before := written.DeepCopy()

@@ -64,8 +64,10 @@ func TestACommandRunsInThePodTemplateOfTheApplication(t *testing.T) {
 func TestACheckUsesTheReadinessProbeOfThePods(t *testing.T) {
 	spec := specOf(t, withSidecar+"checks: {beforeSwitch: [{name: healthy, readinessProbe: true}]}")
 	pod := &spec.Template.Spec
-	if got := resolved.From(&v1alpha1.Release{Spec: spec}, resolved.Objects{}).Checks.BeforeSwitch[0].HTTP; got == nil || got.Path != "/ready" || got.Port.IntVal != 8080 {
-		t.Errorf("with an HTTP probe, the check is %+v", got)
+	withProbe := resolved.From(&v1alpha1.Release{Spec: spec}, resolved.Objects{})
+	problems := strings.Join(speccheck.Problems(withProbe), "")
+	if port, _ := withProbe.Checks.BeforeSwitch[0].Port(); port != nil || strings.Contains(problems, "uses the readiness probe") {
+		t.Errorf("with an HTTP probe, the check connects to %v, and the problems are %q", port, problems)
 	}
 	pod.Containers[1].ReadinessProbe = nil
 	if got := resolved.From(&v1alpha1.Release{Spec: spec}, resolved.Objects{}).Checks.BeforeSwitch[0].TCP; got == nil || got.Port.IntVal != 5432 {

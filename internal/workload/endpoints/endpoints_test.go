@@ -130,3 +130,19 @@ func TestOnlyRoutingLabelsPutAPodBehindAService(t *testing.T) {
 		t.Errorf("a Pod without a content label is in slot %v, want %v", got, deployment)
 	}
 }
+
+func TestServiceSelectsOnlyItsRevision(t *testing.T) {
+	for name, tc := range map[string]struct{ selected, pod, want string }{
+		"an unapproved Pod of the revision":  {"active", "active", certain},
+		"a draining Pod of another revision": {"active", "other", accepted},
+		"a selector without a revision":      {"", "other", certain},
+		"a selector that needs a repair":     {"other", "other", accepted},
+	} {
+		r := newRelease()
+		r.status.Active.RevisionHash = "active"
+		r.services[0].Selector[v1alpha1.RevisionLabel] = tc.selected
+		if got := r.verify(blue, tc.pod); got != tc.want {
+			t.Errorf("%s: got %q, want %q", name, got, tc.want)
+		}
+	}
+}
