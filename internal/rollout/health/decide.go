@@ -167,8 +167,8 @@ func isKnownToBeWorse(record v1alpha1.HealthRecord, previous Assessment, active 
 		return false
 	}
 	failedFirst := ptr.Deref(record.PreviousFailedFirst, false)
-	failsTotally := previous.LacksPods || slices.ContainsFunc(previous.Failures, func(failure Failure) bool { return failure.Extent == Total })
-	if failsTotally {
+	isTotal := func(failure Failure) bool { return failure.Extent == Total }
+	if previous.LacksPods || slices.ContainsFunc(previous.Failures, isTotal) {
 		return failedFirst || active == Partial
 	}
 	return failedFirst && active != Total

@@ -179,7 +179,8 @@ func (w Workload) isWorking(pod world.Pod) bool {
 //guard:i11
 func (w Workload) hasServicePort(name string) bool {
 	isTarget := func(port corev1.ContainerPort) bool {
-		return slices.Contains(w.TargetPorts, intstr.FromInt32(port.ContainerPort)) || slices.Contains(w.TargetPorts, intstr.FromString(port.Name))
+		hasNumber := slices.Contains(w.TargetPorts, intstr.FromInt32(port.ContainerPort))
+		return hasNumber || slices.Contains(w.TargetPorts, intstr.FromString(port.Name))
 	}
 	pod := w.Template.Spec
 	servers := slices.DeleteFunc(slices.Concat(pod.InitContainers, pod.Containers), func(c corev1.Container) bool {

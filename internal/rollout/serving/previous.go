@@ -77,7 +77,8 @@ func (s *State) reportPrevious(assessment health.Assessment) {
 		return
 	}
 	if problem != "" && previous.Unhealthy == "" {
-		s.out.RecordWarningEvent(effect.EventPreviousUnhealthy, fmt.Sprintf("The previous revision in %s is not healthy. %s", previous.Color, problem))
+		s.out.RecordWarningEvent(effect.EventPreviousUnhealthy,
+			fmt.Sprintf("The previous revision in %s is not healthy. %s", previous.Color, problem))
 	}
 	previous.Unhealthy = text.Clip(problem, 640)
 }

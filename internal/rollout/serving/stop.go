@@ -41,7 +41,8 @@ func (s *State) stopFailedWorkloads() {
 	}
 	if stopped := s.environment().Find(s.isStopped); stopped != nil {
 		s.out.WakeBy(endOfStop(active))
-		s.out.Warn("The operator scales Deployment %s to zero, because it has no ready Pod, and may hold what the rollback needs", stopped.Name)
+		s.out.Warn("The operator scales Deployment %s to zero, because it has no ready Pod, and may hold what the rollback needs",
+			stopped.Name)
 	}
 }
 
