@@ -965,9 +965,9 @@ rules:
   - id: sec/67
     attacker: developer
     attack: leaves Pods of an unapproved revision that take hours to terminate, and deletes the Pods of the approved one
-    outcome: a revision is not promoted or restored while its color still has a Pod of another revision
+    outcome: the Services select the revision; before an overlap, such a Pod loses its routing labels
     defense: internal/rollout; controllers/release/observe, which reads the Pods again from the API server
-    residual: such Pods delay the next promotion until somebody deletes them with --force; a rollback to the previous revision does not wait
+    residual: a preview Service can reach such a Pod while the candidate has no ready Pod
   - id: sec/72
     attacker: developer
     attack: adds the labels of an adopted Deployment to another Pod and requests a rollback

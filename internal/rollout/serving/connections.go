@@ -160,6 +160,11 @@ func (s *State) replaceNextPreviousPod(deployment *world.Instance, replicas int3
 
 	problem := s.whySuccessorsFail(deployment, successors)
 	cannotKeepStandby := problem != nil || s.Active.Shortage != nil || slices.ContainsFunc(old, world.Pod.HasFailed)
+	if since := s.Active.ObservedTime; since != nil && s.observedTimeIsComplete() {
+		deadline := since.Add(world.Seconds(s.Active.ProgressDeadlineSeconds))
+		s.out.WakeBy(deadline)
+		cannotKeepStandby = cannotKeepStandby || s.in.HasPassed(deadline)
+	}
 	if s.Health.IsHealthy() && (s.previousIsBroken() || (cannotKeepStandby && s.observedTimeIsComplete())) {
 		for _, pod := range old {
 			s.out.Delete(effect.Pod, pod.Name, pod.UID, movesConnections)
