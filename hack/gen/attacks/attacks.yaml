@@ -982,7 +982,7 @@ rules:
   - id: sec/112
     attacker: developer
     attack: scales an adopted Deployment to zero, so that its copy can be restored together with an unapproved Pod
-    outcome: a copy can only be restored if it is complete and has no other Pods
+    outcome: a copy can only be restored if it is complete, and its Services would select no other Pods
     defense: internal/rollout
   - id: sec/138
     attacker: author
@@ -1109,7 +1109,7 @@ rules:
   - id: sec/204
     attacker: author
     attack: lets the Pods of an unapproved candidate take an hour to end, so that a rollback waits for them
-    outcome: the operator gives these Pods 30 seconds to end
+    outcome: the rollback does not wait for them; if it needs their capacity, they get 30 seconds
     defense: internal/rollout; controllers/release/act
   - id: sec/207
     attacker: author
