@@ -20,6 +20,7 @@ jobs:
       matrix:
         include:
         - {name: faults, command: make test-e2e SUITE=faults}
+        - {name: incidents, command: make test-e2e SUITE=incidents}
         - {name: gitops, command: make test-e2e SUITE=gitops}
         - {name: charts, command: make test-e2e SUITE=charts}
         - {name: upgrades, command: COUNTERSIGN_UPGRADES_SEEDS=1-100 make test-e2e SUITE=upgrades}

@@ -109,6 +109,9 @@ func TestEverySampleNeedsItsData(t *testing.T) {
 	withTicket.Tickets.List = []string{"SHOP-42"}
 	for _, file := range files {
 		api := readSample(t, strings.TrimSuffix(filepath.Base(file), ".yaml"))
+		if api == nil { // a Prometheus query, which the suite incidents tests
+			continue
+		}
 		requests, err := apirequest.Build(api, withTicket, noon)
 		if problems := apirequest.Problems(api); err != nil || len(problems) > 0 {
 			t.Fatalf("%s: %v %v", file, err, problems)

@@ -5,11 +5,8 @@ package faults
 
 import (
 	"flag"
-	"fmt"
-	"os"
 	"runtime"
 	"strconv"
-	"strings"
 	"testing"
 
 	utilruntime "k8s.io/apimachinery/pkg/util/runtime"
@@ -22,13 +19,4 @@ func TestMain(m *testing.M) {
 	// cores, it reported a ready Pod 26 seconds late.
 	utilruntime.Must(flag.Set("test.parallel", strconv.Itoa(3*runtime.NumCPU())))
 	framework.Main(m)
-}
-
-// describeMachine returns the number of CPUs and the load average, on which all measurements depend.
-func describeMachine() string {
-	average, err := os.ReadFile("/proc/loadavg")
-	if err != nil {
-		average = []byte("unknown")
-	}
-	return fmt.Sprintf("%d CPUs, load average %s", runtime.NumCPU(), strings.TrimSpace(string(average)))
 }

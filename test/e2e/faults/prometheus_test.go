@@ -56,14 +56,14 @@ func testPlainPrometheus(t *testing.T, a *app) {
 	framework.Must(t, err)
 	a.Kubectl(t, framework.Admin, "create", "clusterrolebinding", "plain-prometheus", "--clusterrole=countersign-metrics",
 		"--serviceaccount="+a.Namespace+":default")
-	token := a.saveKubectlOutput(t, "create", "token", "default", "-n", a.Namespace)
-	authority := a.saveKubectlOutput(t, "get", "secret", "countersign-webhook-certificate", "-n", framework.SystemNamespace,
+	token := a.SaveKubectlOutput(t, "create", "token", "default", "-n", a.Namespace)
+	authority := a.SaveKubectlOutput(t, "get", "secret", "countersign-webhook-certificate", "-n", framework.SystemNamespace,
 		"-o", `go-template={{index .data "ca.crt" | base64decode}}`)
 	paths := strings.NewReplacer(
 		"/var/run/secrets/kubernetes.io/serviceaccount/token", token,
 		"/etc/prometheus/countersign/ca.crt", authority,
 	)
-	address := a.startPrometheus(t, "global: {scrape_interval: 5s}\n"+paths.Replace(string(scrapeConfig)))
+	address := a.StartPrometheus(t, "global: {scrape_interval: 5s}\n"+paths.Replace(string(scrapeConfig)))
 
 	query := fmt.Sprintf(`count(up == 1) == 4 and count(countersign_release_active_info{namespace=%q}) == 1`, a.Namespace)
 	framework.Eventually(t, "Prometheus scrapes all four Pods, and knows this Release", func() error {
@@ -75,30 +75,7 @@ func testPlainPrometheus(t *testing.T, a *app) {
 	})
 }
 
-const scrapePods = `global: {scrape_interval: INTERVAL}
-scrape_configs:
-- job_name: shop
-  kubernetes_sd_configs:
-  - role: pod
-    namespaces: {names: [NAMESPACE]}
-  relabel_configs:
-  - {source_labels: [__meta_kubernetes_namespace], target_label: namespace}
-  - {source_labels: [__meta_kubernetes_pod_name], target_label: pod}
-`
-
 const errorRateTemplate = `
-apiVersion: v1
-kind: Service
-metadata: {namespace: kube-public, name: NAMESPACE}
-spec: {ports: [{port: 9090, targetPort: PORT}]}
----
-apiVersion: discovery.k8s.io/v1
-kind: EndpointSlice
-metadata: {namespace: kube-public, name: NAMESPACE, labels: {kubernetes.io/service-name: NAMESPACE}}
-addressType: IPv4
-endpoints: [{addresses: [HOST]}]
-ports: [{name: "", port: PORT}]
----
 apiVersion: countersign.dev/v1alpha1
 kind: CheckTemplate
 metadata: {name: NAMESPACE}
@@ -113,29 +90,10 @@ spec:
 // monitorErrorRate starts Prometheus. The returned option makes a query with the range [1m] the only check after the switch.
 func (a *app) monitorErrorRate(t *testing.T, scrapeInterval string) framework.ReleaseOption {
 	t.Helper()
-	address := a.startPrometheus(t, strings.NewReplacer("INTERVAL", scrapeInterval, "NAMESPACE", a.Namespace).Replace(scrapePods))
-	host, port, _ := strings.Cut(address, ":")
-	a.ApplyYAML(t, framework.Admin, strings.NewReplacer("HOST", host, "PORT", port).Replace(errorRateTemplate))
+	address := a.StartPrometheus(t, testapp.ScrapeConfig(scrapeInterval, a.Namespace))
+	a.ExposePrometheus(t, address, "kube-public", a.Namespace)
+	a.ApplyYAML(t, framework.Admin, errorRateTemplate)
 	return func(spec *v1alpha1.ReleaseSpec) {
 		spec.Checks.AfterSwitch = []v1alpha1.Check{{Name: "errors", TemplateRef: &v1alpha1.CheckTemplateRef{Name: a.Namespace}}}
 	}
-}
-
-// startPrometheus runs Prometheus on the node, and returns its IP:PORT.
-func (a *app) startPrometheus(t *testing.T, config string) string {
-	t.Helper()
-	host := a.Kubectl(t, framework.Admin, "get", "nodes", "-o", `jsonpath={.items[0].status.addresses[?(@.type=="InternalIP")].address}`)
-	address := fmt.Sprintf("%s:%d", strings.TrimSpace(host), testapp.NextPort())
-	kubeconfig := a.saveKubectlOutput(t, "config", "view", "--raw", "--minify", "--flatten")
-	config = strings.ReplaceAll(config, "- role: pod\n", "- role: pod\n    kubeconfig_file: "+kubeconfig+"\n")
-	configFile := testapp.WriteFile(t, "prometheus.yaml", config)
-	a.StartProcess(t, "prometheus", nil, "--config.file="+configFile, "--storage.tsdb.path="+t.TempDir(), "--web.listen-address="+address)
-	return address
-}
-
-func (a *app) saveKubectlOutput(t *testing.T, args ...string) (path string) {
-	t.Helper()
-	output, err := a.QuietKubectl(t, args...)
-	framework.Must(t, err)
-	return testapp.WriteFile(t, "output", output)
 }

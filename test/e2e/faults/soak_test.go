@@ -155,7 +155,7 @@ func (s *soakRun) judge(t *testing.T) {
 	}
 
 	const explainedFailures = 20
-	t.Log(describeMachine())
+	t.Log(framework.DescribeMachine())
 	verdict.Print(t.Output(), soakCheckPeriod)
 	for _, failure := range verdict.Failures[:min(len(verdict.Failures), explainedFailures)] {
 		s.endpoints.printAround(t.Output(), failure.Request.At)

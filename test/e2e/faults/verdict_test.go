@@ -103,7 +103,7 @@ type summary struct {
 var sharedSummary = framework.Share(func(t framework.T) *summary {
 	s := &summary{}
 	t.Cleanup(func() {
-		t.Logf("%s\n# %s", strings.Join(s.lines, "\n"), describeMachine())
+		t.Logf("%s\n# %s", strings.Join(s.lines, "\n"), framework.DescribeMachine())
 		t.Logf("faults: scenarios=%d harmed=%d untrue=%d", len(s.lines), s.harmed, s.untrue)
 	})
 	return s
