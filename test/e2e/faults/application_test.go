@@ -16,11 +16,15 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/test/e2e/faults/testapp"
+	"github.com/countersign/countersign/test/e2e/faults/witness"
 	"github.com/countersign/countersign/test/framework"
 )
 
+// keepPreviousPods preserves a fault that was injected into the previous Pods. Their replacements would be healthy.
+func keepPreviousPods(spec *v1alpha1.ReleaseSpec) { spec.KeepPreviousPods = true }
+
 func testBothColorsFail(t *testing.T, a *app) {
-	a.Propose(t, "v2")
+	a.Propose(t, "v2", keepPreviousPods)
 	a.PromoteAndReconnect(t)
 	v1 := a.RequirePods(t, "v1")
 	v2 := a.RequirePods(t, "v2")
@@ -32,6 +36,27 @@ func testBothColorsFail(t *testing.T, a *app) {
 	a.BreakPods(t, v2, testapp.Indefinitely)
 	a.awaitStalled(t, v1alpha1.ReasonRollbackImpossible)
 	a.Post(t, "/well", v1...) // now a rollback helps
+	a.AwaitRollbackToV1(t)
+}
+
+// testLongSharedOutage shows the accepted cost of the policy: the operator cannot know whether v2 causes the outage.
+func testLongSharedOutage(t *testing.T, a *app) {
+	const sharedFailureLimit = 2 * time.Minute
+	a.Propose(t, "v2", keepPreviousPods)
+	a.PromoteAndReconnect(t)
+	start := time.Now()
+	a.Break(t, "v1")
+	a.Break(t, "v2")
+	a.awaitStalled(t, v1alpha1.ReasonRollbackImpossible)
+	release, err := a.TryAwait(t, sharedFailureLimit+witness.Grace, func(r *v1alpha1.Release) bool { return r.Status.RolledBack != nil })
+	framework.Must(t, err)
+	if waited := time.Since(start); waited < sharedFailureLimit {
+		t.Errorf("v2 was rolled back after %s, want at least %s", waited, sharedFailureLimit)
+	}
+	if message := release.Status.RolledBack.Evidence.Message; !strings.Contains(message, "The cause is uncertain") {
+		t.Errorf("the status does not say that the cause is uncertain: %s", message)
+	}
+	a.Post(t, "/well", a.RequirePods(t, "v1")...)
 	a.AwaitRollbackToV1(t)
 }
 

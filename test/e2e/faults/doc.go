@@ -17,5 +17,5 @@
 //	UNTRUE  the status contradicted the responses, or did not report the fault
 //
 // On one node, a healthy Release in another namespace, the bystander, must not be affected. On three nodes, each Release has
-// a plain Deployment as its twin, and must not do worse than that.
+// a plain Deployment as its twin, and must not do worse than that. The exception is a requested rollback to Pods on a dead node.
 package faults

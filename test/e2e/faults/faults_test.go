@@ -20,6 +20,7 @@ type scenario struct {
 // namespaceScenarios affect only their own namespace, so they run in parallel.
 var namespaceScenarios = []scenario{
 	{"both-colors-fail", "v2 fails twice while v1 fails too", testBothColorsFail},
+	{"long-outage", "both versions fail for more than two minutes", testLongSharedOutage},
 	{"blip", "v2 fails for two seconds, five times", testBlips},
 	{"v1-recovers-first", "the probes of both versions fail, and v1 recovers first", testSharedOutage(40*time.Second, 47*time.Second)},
 	{"v2-recovers-first", "the probes of both versions fail, and v2 recovers first", testSharedOutage(47*time.Second, 40*time.Second)},

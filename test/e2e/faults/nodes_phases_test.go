@@ -12,6 +12,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha1"
 	"github.com/countersign/countersign/test/e2e/faults/testapp"
+	"github.com/countersign/countersign/test/e2e/faults/witness"
 	"github.com/countersign/countersign/test/framework"
 )
 
@@ -158,12 +159,16 @@ func awaitReplacementPods(t *testing.T, w *twins) {
 }
 
 // rollBackBeforeNotReady rolls back while the dead node still counts as ready. The plain Deployment starts new Pods for that.
+// A requested rollback does not wait, so users reach the dead Pods until Kubernetes reports the node, and the operator replaces them.
 func rollBackBeforeNotReady(t *testing.T, w *twins) {
 	testapp.Sleep(t, onCallReactionTime)
 	w.ExpectStillActive(t, "v2")
 	w.deployPlain(t, "v1", onNode(w.faultyNode))
+	w.acceptedErrorTime = nodeNotReadyAfter - onCallReactionTime + witness.Grace
 	w.RollBackV2(t)
-	w.awaitFailover(t, "v1")
+	_, err := w.TryAwait(t, 10*time.Second, func(r *v1alpha1.Release) bool { return testapp.ActiveVersion(r) == "v1" })
+	framework.Must(t, err)
+	w.AwaitTraffic(t, "v1")
 }
 
 func approveAfterNotReady(t *testing.T, w *twins) {

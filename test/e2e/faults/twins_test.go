@@ -32,6 +32,8 @@ type twins struct {
 	faultyNode, healthyNode string
 	// unblockSwitches is set by the scenarios that call BlockSwitches.
 	unblockSwitches func()
+	// acceptedErrorTime, if set, replaces the plain Deployment as the limit.
+	acceptedErrorTime time.Duration
 }
 
 func (w *twins) createNamespaces(t *testing.T, c *framework.Cluster, fault nodeFault, faultyNode string) {
@@ -75,7 +77,11 @@ func compareTwins(t *testing.T, w *twins) {
 	plain := w.plain.Testimony().Since(w.start)
 	w.notef("plain Deployment: %d s; failed requests: %d and %d", plain.ErrorTime(), release.Lost(), plain.Lost())
 	w.notef("in the seconds %v and %v", release.ErrorSpans(w.start), plain.ErrorSpans(w.start))
-	framework.Must(t, release.WorseThan(plain))
+	if w.acceptedErrorTime == 0 {
+		framework.Must(t, release.WorseThan(plain))
+	} else if release.ErrorTime() > int(w.acceptedErrorTime.Seconds()) {
+		t.Fatalf("users saw errors for %d s, want at most %s", release.ErrorTime(), w.acceptedErrorTime)
+	}
 }
 
 // bootstrapBoth rolls out v1 in both twins, and starts their witnesses.
