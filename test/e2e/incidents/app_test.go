@@ -148,10 +148,8 @@ func (a *app) activeLabels(t *testing.T) client.MatchingLabels {
 
 func isUnready(pod corev1.Pod) bool { return !framework.IsReady(pod) }
 
-func hasRestarted(times int32) func(corev1.Pod) bool {
-	return func(pod corev1.Pod) bool {
-		return slices.ContainsFunc(pod.Status.ContainerStatuses, func(s corev1.ContainerStatus) bool { return s.RestartCount >= times })
-	}
+func hasRestarted(pod corev1.Pod) bool {
+	return slices.ContainsFunc(pod.Status.ContainerStatuses, func(s corev1.ContainerStatus) bool { return s.RestartCount > 0 })
 }
 
 func isRolledBack(r *v1alpha1.Release) bool { return r.Status.RolledBack != nil }

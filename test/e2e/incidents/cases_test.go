@@ -24,7 +24,8 @@ var cases = []subtest{
 	newCase("connection-leak", rollsBack(300, probeFailed), incident{setup: probedDatabase, traits: "leak"}),
 	newCase("broken-backend", rollsBack(240, routeFailed),
 		incident{setup: setup{replicas: 1, backend: true, spec: withRouteCheck}, traits: "broken-backend"}),
-	newCase("liveness-restarts", rollsBack(45, livenessFailed), incident{setup: setup{replicas: 1, pod: useOnlyLivenessProbe}, traits: "hang"}),
+	newCase("liveness-restarts", rollsBack(45, livenessFailed),
+		incident{setup: setup{replicas: 1, pod: useOnlyLivenessProbe}, traits: "hang"}),
 	newCase("failed-probe", rollsBack(90, probeFailed), incident{setup: setup{replicas: 1}, traits: "unready"}),
 	newCase("log-survives-rollback", rollsBack(100, workerCrashed+".*message without a customer"),
 		incident{setup: setup{replicas: 1, worker: true, pod: reportLogs}, traits: "worker"}),
@@ -89,7 +90,7 @@ func testFixDuringDrain(t *testing.T) {
 	a.users.awaitVersion(t, "v3")
 	framework.Must(t, a.Client(t, framework.Admin).Get(framework.Context(), client.ObjectKeyFromObject(&draining), &draining))
 	if draining.DeletionTimestamp == nil || draining.Status.Phase != corev1.PodRunning {
-		t.Errorf("Pod %s is %s with the deletion time %v, want it to drain", draining.Name, draining.Status.Phase, draining.DeletionTimestamp)
+		t.Errorf("the Pod of v2 is %s with the deletion time %v, want it to drain", draining.Status.Phase, draining.DeletionTimestamp)
 	}
 }
 

@@ -5,7 +5,6 @@ package incidents
 
 import (
 	"testing"
-	"time"
 
 	policyv1 "k8s.io/api/policy/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -23,7 +22,7 @@ const (
 
 // These patterns match the causes in the status.
 const (
-	startupCrash      = `(?i)container server.*code 1`
+	startupCrash      = `container server ended with exit code 1 \(Pod shop-`
 	oomKilled         = `Container server of Pod shop-\S+ .*OOMKilled`
 	probeFailed       = `readiness probe failed in container server of Pod shop-`
 	livenessFailed    = `Container server of Pod shop-.*liveness probe`
@@ -44,7 +43,7 @@ type row struct {
 // Without checks, every failure that Kubernetes can see must be stopped. With checks, all but conns must be.
 var badVersions = []row{
 	{"start", "crashes on startup", incident{traits: "start"},
-		expectation{notPromoted, 2 * time.Minute, startupCrash}, expectation{notPromoted, 2 * time.Minute, startupCrash}},
+		isNotPromoted(startupCrash), isNotPromoted(startupCrash)},
 	{"oom", "runs out of memory", incident{traits: "oom"},
 		rollsBack(100, oomKilled), rollsBack(100, oomKilled+orCheckFailed)},
 	{"hang", "deadlocks", incident{traits: "hang"},
@@ -66,7 +65,7 @@ var badVersions = []row{
 	{"limit", "97% of the requests get 429", incident{traits: "limit"},
 		isMissed, rollsBack(120, successRateFailed)},
 	{"slow", "responses take 2.5 seconds", incident{traits: "slow"},
-		isMissed, rollsBack(60, routeFailed)},
+		isMissed, isNotPromoted("Check route .*did not answer within 1 s")},
 	{"conns", "both revisions together exhaust the database's connections", incident{setup: setup{database: true, traits: "pool"}},
 		isMissed, mayRollBack(120)},
 }
@@ -109,9 +108,9 @@ func stopDatabase(duration string) func(*testing.T, *app) {
 func restartSidecar(t *testing.T, a *app) {
 	labels := a.activeLabels(t)
 	a.Post(t, "/stop-sidecar", a.ActivePods(t)...)
-	a.awaitPods(t, labels, 1, "restarted", hasRestarted(1))
+	a.awaitPods(t, labels, 1, "restarted", hasRestarted)
 }
 
 func awaitWorkerRestarts(t *testing.T, a *app) {
-	a.awaitPods(t, client.MatchingLabels{"app": "worker"}, 1, "restarted", hasRestarted(1))
+	a.awaitPods(t, client.MatchingLabels{"app": "worker"}, 1, "restarted", hasRestarted)
 }

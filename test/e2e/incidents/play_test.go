@@ -5,6 +5,7 @@ package incidents
 
 import (
 	"fmt"
+	"regexp"
 	"testing"
 	"time"
 
@@ -43,6 +44,10 @@ var isMissed = expectation{outcome: missed, watch: 45 * time.Second}
 
 func rollsBack(withinSeconds int, cause string) expectation {
 	return expectation{rolledBack, time.Duration(withinSeconds) * time.Second, cause}
+}
+
+func isNotPromoted(cause string) expectation {
+	return expectation{notPromoted, 45 * time.Second, cause}
 }
 
 func stays(seconds int) expectation {
@@ -90,14 +95,19 @@ func (i incident) play(t *testing.T, want expectation) string {
 	return fmt.Sprintf("%s | %d of %.0f", got, errorSeconds, watched.Seconds())
 }
 
+// playCandidate approves a broken candidate. It does not wait for the progress deadline, at which that candidate fails.
 func (i incident) playCandidate(t *testing.T, a *app, want expectation) string {
 	start := time.Now()
 	a.submit(t, "v2", i.traits)
-	release, err := a.TryAwait(t, want.watch, func(r *v1alpha1.Release) bool {
-		return r.Status.Candidate != nil && r.Status.Candidate.Halted != nil
-	})
-	framework.Must(t, err)
-	expectCause(t, release.Status.Candidate.Halted.Message, want.cause)
+	cause := regexp.MustCompile(want.cause)
+	a.Await(t, "the status matches "+want.cause, func(r *v1alpha1.Release) bool { return cause.MatchString(r.Status.WaitingFor) })
+	digest := a.AwaitDigest(t)
+	a.Approve(t, framework.QA, digest)
+	a.Approve(t, framework.Security, digest)
+	_, err := a.TryAwait(t, want.watch, func(r *v1alpha1.Release) bool { return r.Status.Active.Digest == digest })
+	if err == nil {
+		t.Fatal("v2 was promoted")
+	}
 	a.users.awaitVersion(t, "v1")
 	return fmt.Sprintf("%s | %d", notPromoted, a.users.secondsOfErrors(start))
 }
