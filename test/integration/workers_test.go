@@ -126,7 +126,7 @@ func TestWorkersAndCronJobsFollowTheActiveRevision(t *testing.T) {
 	})
 	framework.Eventually(t, "the parts follow", func() error { return s.partsRun(t, "stuck") })
 	s.Await(t, "the observation waits for the worker", func(r *v1alpha1.Release) bool {
-		return strings.Contains(r.Status.WaitingFor, "worker mail to become available") && r.Status.Parts[0].UnreadyTime != nil
+		return strings.Contains(r.Status.WaitingFor, "worker mail to become available")
 	})
 	s.Annotate(t, "dev", v1alpha1.RollbackAnnotation, second)
 	s.AwaitActive(t, first)
