@@ -19,6 +19,7 @@ import (
 	"github.com/countersign/countersign/internal/rollout"
 	"github.com/countersign/countersign/internal/rollout/effect"
 	"github.com/countersign/countersign/internal/rollout/status"
+	"github.com/countersign/countersign/internal/rollout/health"
 	"github.com/countersign/countersign/internal/rollout/world"
 )
 
@@ -39,6 +40,36 @@ func (w *model) restartOperator(after time.Duration) {
 	w.now = w.now.Add(after)
 	w.since, w.results = w.now, nil
 	clear(w.written)
+}
+
+func TestPreviousRevisionFailsBeforeTheSwitch(t *testing.T) {
+	startCandidate := func(w *model) { w.edit("v2") }
+	failCheck := func(w *model) { w.sick[blue] = world.WrongAnswer }
+	for name, c := range map[string]struct {
+		steps []func(*model)
+		want  v1alpha1.Color
+	}{
+		"it failed before the candidate started, so it is worse": {[]func(*model){failCheck, startCandidate}, green},
+		"it failed afterward, so the candidate is the suspect":   {[]func(*model){startCandidate, failCheck}, blue},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newModel(t, withChecks)
+			w.release("v1")
+			for _, step := range c.steps {
+				step(w)
+				w.run()
+				w.pass(10 * time.Second)
+			}
+			w.approve("bob")
+			w.run()
+			w.wantsTraffic(green)
+
+			w.sick[green] = world.WrongAnswer
+			w.run()
+			w.pass(health.SharedFailureLimit)
+			w.wantsTraffic(c.want)
+		})
+	}
 }
 
 func TestRollbackGoesToSomethingBetter(t *testing.T) {

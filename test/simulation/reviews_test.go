@@ -30,7 +30,7 @@ func TestCodeReviews(t *testing.T) {
 	skipIfShort(t)
 	t.Parallel()
 	standard := 0
-	for seed := uint64(1); seed <= 12; seed++ {
+	for seed := uint64(1); seed <= 18; seed++ {
 		if seed%3 != 0 { // the others have a Secret that nobody attests
 			standard += playReviews(t, seed)
 		}

@@ -37,8 +37,7 @@ func (s *State) followCompletedSwitch() {
 func (s *State) followPromotion(sw *v1alpha1.SwitchStatus) {
 	var record v1alpha1.HealthRecord
 	if replaced := s.Active; replaced != nil {
-		pods := health.Assess(s.in, s.describeForHealth(&replaced.RevisionStatus, s.environment()), health.Revision{})
-		if len(pods.Failures) > 0 || replaced.Failed != "" || replaced.FailureTime != nil {
+		if s.failsOnItsOwn(replaced) {
 			record = v1alpha1.HealthRecord{PreviousFailureTime: s.in.TimestampPtr(), PreviousFailedFirst: new(true)}
 		}
 		s.cancelRestart(&replaced.RevisionStatus)
@@ -58,6 +57,22 @@ func (s *State) followPromotion(sw *v1alpha1.SwitchStatus) {
 		s.cancelRestart(&s.Active.RevisionStatus)
 	}
 	s.Checks = s.dueJobChecks()
+}
+
+// failsOnItsOwn reports whether the revision that a promotion replaces fails, and the candidate is not a suspect. A candidate can
+// overload a shared database before it gets any traffic.
+//
+//guard:i11
+func (s *State) failsOnItsOwn(replaced *v1alpha1.ActiveStatus) bool {
+	pods := health.Assess(s.in, s.describeForHealth(&replaced.RevisionStatus, s.environment()), health.Revision{})
+	if len(pods.Failures) > 0 {
+		return true
+	}
+	if replaced.FailureTime == nil {
+		return replaced.Failed != ""
+	}
+	candidate := s.in.Release.Status.Candidate
+	return candidate == nil || !replaced.FailureTime.After(candidate.StartTime.Time)
 }
 
 // followRollback makes the earlier revision active again, and notes which revision failed. The operator observes the
