@@ -18,8 +18,8 @@ import (
 	"github.com/countersign/countersign/internal/approval"
 	"github.com/countersign/countersign/internal/rollout"
 	"github.com/countersign/countersign/internal/rollout/effect"
-	"github.com/countersign/countersign/internal/rollout/status"
 	"github.com/countersign/countersign/internal/rollout/health"
+	"github.com/countersign/countersign/internal/rollout/status"
 	"github.com/countersign/countersign/internal/rollout/world"
 )
 

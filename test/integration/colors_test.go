@@ -63,15 +63,19 @@ func TestRulesOfOneDeployment(t *testing.T) {
 	t.Run("each color has one Pod on each node", func(t *testing.T) {
 		s.Promote(t, "v2", withEdits(two, onePerNode))
 		s.AwaitStable(t)
-		places := map[string]bool{}
-		for _, pod := range s.list(t, "pods") {
-			if node, _, _ := unstructured.NestedString(pod.Object, "spec", "nodeName"); pod.GetDeletionTimestamp() == nil {
-				places[pod.GetLabels()[v1alpha1.ColorLabel]+" on "+node] = true
+		framework.Eventually(t, "the new standby Pods are placed", func() error {
+			places := map[string]bool{}
+			for _, pod := range s.list(t, "pods") {
+				if node, _, _ := unstructured.NestedString(pod.Object, "spec", "nodeName"); pod.GetDeletionTimestamp() == nil {
+					places[pod.GetLabels()[v1alpha1.ColorLabel]+" on "+node] = true
+				}
 			}
-		}
-		if len(places) != 4 {
-			t.Errorf("the Pods are %v", places)
-		}
+			hasUnscheduledPod := places["blue on "] || places["green on "]
+			if len(places) != 4 || hasUnscheduledPod {
+				return fmt.Errorf("the Pods are %v", places)
+			}
+			return nil
+		})
 	})
 	t.Run("a candidate replaces the idle Pods without a free node", func(t *testing.T) {
 		s.Apply(t, "dev", s.manifest(t, "v3", two, onePerNode))
