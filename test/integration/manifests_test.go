@@ -361,7 +361,8 @@ func TestPromotionWritesTheStatusThreeTimes(t *testing.T) {
 	s := openShop(t)
 	s.Promote(t, "v1")
 	s.AwaitStable(t)
-	s.Apply(t, "dev", s.manifest(t, "v2"))
+	// Otherwise this short observation also reports that it waits for open connections.
+	s.Apply(t, "dev", s.manifest(t, "v2", set("spec.keepPreviousPods", true)))
 	digest := s.AwaitTested(t)
 	s.Approve(t, "alice", digest)
 	s.Await(t, "the first vote counts", func(r *v1alpha1.Release) bool { return strings.HasPrefix(r.Status.Approvals, "1/") })
