@@ -375,6 +375,9 @@ func (r *run) deploy(t *testing.T, v values, back bool, verdict verdict) {
 	case approve:
 		r.previous = &active
 		r.warm = waiting.selected()
+		if v.Account != active.Account { // The observation terminates these Pods, and their successors have no ServiceAccount.
+			r.warm = nil
+		}
 		r.warnedServices.Clear()
 		maps.DeleteFunc(r.servicePorts, func(name string, _ int) bool { return !slices.Contains(v.Services, name) })
 		r.allow(t, v)
