@@ -346,8 +346,6 @@ type RevisionStatus struct {
 	ScaleDownDelaySeconds int32 `json:"scaleDownDelaySeconds" status:"internal"`
 	// readinessGraceSeconds is the approved value of spec.readinessGraceSeconds.
 	ReadinessGraceSeconds int32 `json:"readinessGraceSeconds" status:"internal"`
-	// minReadySeconds is the approved value of spec.minReadySeconds.
-	MinReadySeconds int32 `json:"minReadySeconds,omitempty" status:"internal"`
 	// progressDeadlineSeconds is the approved value of spec.progressDeadlineSeconds.
 	ProgressDeadlineSeconds int32 `json:"progressDeadlineSeconds,omitempty" status:"internal"`
 	// codeAuthors are the accounts that wrote the code of the revision, according to its attestations. Unset without attestations.

@@ -33,12 +33,11 @@ var chartLimits = paging.Limits{PageSize: 32, MaxPages: 4}
 //
 //guard:i18
 func specWithDeployments(ctx context.Context, live client.Reader, rel *v1alpha2.Release) resolved.Spec {
-	written := *rel
-	written.Spec.Workloads = slices.DeleteFunc(slices.Clone(rel.Spec.Workloads), func(ref v1alpha2.WorkloadRef) bool {
-		return ref.Kind == string(v1alpha2.CronJobKind)
-	})
 	var objects resolved.Objects
-	for _, ref := range written.References() {
+	for _, ref := range rel.References() {
+		if ref.Kind != v1alpha2.Deployment {
+			continue
+		}
 		deployment := &appsv1.Deployment{}
 		err := live.Get(ctx, client.ObjectKey{Namespace: rel.Namespace, Name: ref.Source}, deployment)
 		if apierrors.IsNotFound(err) && ref.Optional {
@@ -58,7 +57,9 @@ func specWithDeployments(ctx context.Context, live client.Reader, rel *v1alpha2.
 			objects.AddSource(outline)
 		}
 	}
-	return resolved.From(&written, objects)
+	spec := resolved.From(rel, objects)
+	spec.Workloads = slices.DeleteFunc(spec.Workloads, func(workload resolved.Workload) bool { return workload.Kind != v1alpha2.Deployment })
+	return spec
 }
 
 // serviceWarnings returns the findings about one Service.

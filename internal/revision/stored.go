@@ -114,7 +114,6 @@ func (s *Stored) Status() v1alpha2.RevisionStatus {
 		OverlapSeconds:          spec.OverlapSeconds,
 		ScaleDownDelaySeconds:   *cmp.Or(spec.ScaleDownDelaySeconds, new(int32(3600))),
 		ReadinessGraceSeconds:   *cmp.Or(spec.ReadinessGraceSeconds, new(int32(15))),
-		MinReadySeconds:         spec.MinReadySeconds,
 		ProgressDeadlineSeconds: spec.ProgressDeadlineSeconds,
 	}
 	if spec.Checks != nil {

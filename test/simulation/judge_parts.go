@@ -254,7 +254,10 @@ func (s *sim) partsSized(spec *fullSpec) {
 		}
 	}
 	for _, w := range spec.BlueGreen {
-		if d := s.deploymentOf(w.Name, s.release().Status.Active.Color); d != nil && *d.Spec.Replicas != *w.Replicas {
+		switch d := s.deploymentOf(w.Name, s.release().Status.Active.Color); {
+		case d == nil:
+			s.violate("I12", "the active Deployment of workload %s is missing: %s", w.Name, s.whyNot())
+		case *d.Spec.Replicas != *w.Replicas:
 			s.violate("I12", "Deployment %s has %d replicas, want %d", d.Name, *d.Spec.Replicas, *w.Replicas)
 		}
 	}

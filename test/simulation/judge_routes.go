@@ -146,12 +146,23 @@ func (o *oracle) takesServiceBack(rel *v1alpha2.Release, deployment key, content
 // startsForRollback reports whether a write starts a worker before the switch of a rollback, which I19 allows if it takes over a Service.
 func (o *oracle) startsForRollback(r record, content string) bool {
 	run := o.sim.operatorNamed(r.actor).run
-	if !o.takesServiceBack(cmp.Or(run.wrote, run.read), r.key, content) {
+	rel := cmp.Or(run.wrote, run.read)
+	if !o.takesServiceBack(rel, r.key, content) || !o.hasReasonToRollBack(rel) {
 		return false
 	}
 	o.startedEarly[r.key] = content
 	o.sim.seen.add("workers started before a rollback")
 	return true
+}
+
+// hasReasonToRollBack reports whether the active revision has failed, or a user has requested or applied the previous one.
+func (o *oracle) hasReasonToRollBack(rel *v1alpha2.Release) bool {
+	active := rel.Status.Active
+	hasFailed := o.healthOf(o.offered[active.Digest].image).failed || o.workerFailed(active.Digest) || o.meddled(active.Color)
+	isRequested := rel.Annotations[v1alpha2.RollbackAnnotation] != "" || rel.Annotations[v1alpha2.AbortAnnotation] != ""
+	target := cmp.Or(rel.Status.Previous, &v1alpha2.PreviousStatus{})
+	isApplied := rel.Status.Candidate != nil && rel.Status.Candidate.RevisionHash == target.RevisionHash
+	return hasFailed || isRequested || isApplied
 }
 
 // runsForRollback reports whether a stalled rollback still waits for a worker.
@@ -177,11 +188,18 @@ func (s *sim) colorsAtRest(rel *v1alpha2.Release) {
 			workloads = s.oracle.offered[st.Previous.Digest].blueGreen
 		}
 		for _, d := range s.deploymentsIn(color) {
-			if workloads[workloadOf(d.Name)] == "" && !stalledBy(v1alpha2.ReasonSelectorConflict)(st) {
+			isHeldByConflict := stalledBy(v1alpha2.ReasonSelectorConflict)(st) && s.isSelectedByAService(d)
+			if workloads[workloadOf(d.Name)] == "" && !isHeldByConflict {
 				s.violate("I13", "Deployment %s belongs to no revision, but still exists: %s", d.Name, s.whyNot())
 			}
 		}
 	}
+}
+
+func (s *sim) isSelectedByAService(d *appsv1.Deployment) bool {
+	return len(live(s, kindService, func(svc *corev1.Service) bool {
+		return len(svc.Spec.Selector) > 0 && matches(svc.Spec.Selector, d.Spec.Template.Labels)
+	})) > 0
 }
 
 // countWorkloadChanges records what a completed promotion or rollback has changed about the servers.

@@ -142,8 +142,8 @@ type offer struct {
 	ports map[string]corev1.ServicePort
 	// mailSelector is that of the oracle at that time.
 	mailSelector mailSelector
-	// runs is the image with its digest.
-	runs string
+	// runs has the image digest of each blue/green workload.
+	runs map[string]string
 	spec *fullSpec
 	// blueGreen has the image of each blue/green workload.
 	blueGreen map[string]string

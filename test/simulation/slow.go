@@ -38,7 +38,7 @@ func (o *oracle) leftBehind(c *commitment, selector map[string]string) {
 	approved := o.offered[c.to.Digest]
 	for _, p := range live[*corev1.Pod](o.sim, kindPod, nil) {
 		isSelected := matches(selector, p.Labels) && p.Labels[v1alpha2.ColorLabel] == string(c.to.Color)
-		hasMovedTag := workload == releaseName && o.sim.movedOn(p, approved.runs)
+		hasMovedTag := o.sim.movedOn(p, approved.runs[workload])
 		if isSelected && (imageOf(p) != approved.blueGreen[workload] || hasMovedTag) {
 			o.sim.violate("I1", "epoch %d switches to %s, but its Pod %s still runs %s", c.epoch, c.to.Color, p.Name, p.Spec.Containers[0].Image)
 		}

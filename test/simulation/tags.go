@@ -78,21 +78,21 @@ func (s *sim) imageID(p *corev1.Pod) string {
 	return repositoryOf(image) + "@" + facts.runs
 }
 
-// runs returns the digest of the candidate's image. It checks I1: people never vote on a tag that
-// somebody can move.
-func (o *oracle) runs(c *v1alpha2.CandidateStatus) string {
-	d := o.sim.deployment(c.Color)
-	if d == nil {
-		return ""
+// runs returns the image digest of each blue/green workload of the candidate. It checks I1: people never vote on a tag that
+// can be moved.
+func (o *oracle) runs(c *v1alpha2.CandidateStatus) map[string]string {
+	digests := map[string]string{}
+	for _, d := range o.sim.deploymentsOfCandidate(c) {
+		if _, changed := o.tampered[d.Name]; changed {
+			continue // changed without admission
+		}
+		image := d.Spec.Template.Spec.Containers[0].Image
+		if !strings.Contains(image, "@") && !imported(image) {
+			o.sim.violate("I1", "people vote on %s, whose tag can be moved", image)
+		}
+		digests[workloadOf(d.Name)] = o.sim.stored(image)
 	}
-	if _, changed := o.tampered[d.Name]; changed {
-		return "" // changed without admission
-	}
-	image := d.Spec.Template.Spec.Containers[0].Image
-	if !strings.Contains(image, "@") && !imported(image) {
-		o.sim.violate("I1", "people vote on %s, whose tag can be moved", image)
-	}
-	return o.sim.stored(image)
+	return digests
 }
 
 // movedOn reports whether a Pod runs an image with another digest.
@@ -104,15 +104,17 @@ func (s *sim) movedOn(p *corev1.Pod, digest string) bool {
 // runsAsApproved checks I1: all Pods of the active revision run the approved image, also those that
 // started later.
 func (o *oracle) runsAsApproved(a *v1alpha2.ActiveStatus) {
-	name := releaseName + "-" + string(a.Color)
-	if _, changed := o.tampered[name]; changed {
-		return
-	}
+	approved := o.offered[a.Digest]
 	for _, p := range live[*corev1.Pod](o.sim, kindPod, nil) {
-		of := p.Labels[v1alpha2.ReleaseLabel] == releaseName && p.Labels[v1alpha2.ColorLabel] == string(a.Color)
-		of = of && strings.HasPrefix(p.Labels[v1alpha2.RevisionLabel], a.Label()) // A Pod of an earlier candidate can still terminate.
-		if of && imageOf(p) == o.offered[a.Digest].image && o.sim.movedOn(p, o.offered[a.Digest].runs) {
-			o.sim.violate("I1", "active Pod %s runs %s, but people approved %s", p.Name, o.sim.pods[p.Name].runs, o.offered[a.Digest].runs)
+		workload := p.Labels[v1alpha2.WorkloadLabel]
+		_, isTampered := o.tampered[nameInColor(workload, a.Color)]
+		isInColor := p.Labels[v1alpha2.ReleaseLabel] == releaseName && p.Labels[v1alpha2.ColorLabel] == string(a.Color)
+		isOfEarlierCandidate := p.DeletionTimestamp != nil && !strings.HasPrefix(p.Labels[v1alpha2.RevisionLabel], a.Label())
+		if isTampered || !isInColor || isOfEarlierCandidate {
+			continue
+		}
+		if imageOf(p) == approved.blueGreen[workload] && o.sim.movedOn(p, approved.runs[workload]) {
+			o.sim.violate("I1", "active Pod %s runs %s, but people approved %s", p.Name, o.sim.pods[p.Name].runs, approved.runs[workload])
 		}
 	}
 }

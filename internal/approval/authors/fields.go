@@ -67,19 +67,12 @@ func HashChanges(before, after *revision.Revision, settings map[string][]textdif
 	newParts := partsOf(after)
 	var references []jsondiff.Difference
 	for _, subject := range sets.List(sets.KeySet(oldParts).Union(sets.KeySet(newParts))) {
-		for _, change := range jsondiff.Compare("", oldParts[subject], newParts[subject]) {
-			references = append(references, change)
-			if !isBoilerplate(change) {
-				hashes.Insert(hashField(subject, change, settingsOfValue(change.Before), settingsOfValue(change.After))...)
-			}
-		}
+		changes := jsondiff.Compare("", oldParts[subject], newParts[subject])
+		references = append(references, changes...)
+		hashes.Insert(hashFields(subject, changes)...)
 	}
 	for oldSubject, newSubject := range renamedWorkloads(before, after) { // Otherwise a rename would hide that a change returns.
-		for _, change := range jsondiff.Compare("", oldParts[oldSubject], newParts[newSubject]) {
-			if !isBoilerplate(change) {
-				hashes.Insert(hashField(oldSubject, change, settingsOfValue(change.Before), settingsOfValue(change.After))...)
-			}
-		}
+		hashes.Insert(hashFields(oldSubject, jsondiff.Compare("", oldParts[oldSubject], newParts[newSubject]))...)
 	}
 	for _, config := range after.Config {
 		old := configFields(before, predecessorOf(config, before.Config, after.Config, references))
@@ -102,7 +95,18 @@ func HashChanges(before, after *revision.Revision, settings map[string][]textdif
 	return sets.List(hashes)
 }
 
-// renamedWorkloads maps each removed workload to the new one at its position, as keys of partsOf.
+//guard:i6
+func hashFields(subject string, changes []jsondiff.Difference) (hashes []string) {
+	for _, change := range changes {
+		if !isBoilerplate(change) {
+			hashes = append(hashes, hashField(subject, change, settingsOfValue(change.Before), settingsOfValue(change.After))...)
+		}
+	}
+	return hashes
+}
+
+// renamedWorkloads maps each removed workload to the new one at its position, as keys of partsOf. Unlike the routing of Services, it
+// ignores the image, because a new image can be the change that returns.
 //
 //guard:i6
 func renamedWorkloads(before, after *revision.Revision) map[string]string {
