@@ -103,7 +103,7 @@ func JoinRequesters(first, second string) string {
 // Promotes reports whether the switch promotes a candidate. Rollbacks and repairs do
 // not.
 func (r SwitchReason) Promotes() bool {
-	return r == SwitchPromote || r == SwitchBreakGlass || r == SwitchUndo
+	return r == SwitchPromote || r == SwitchBreakGlass || r == SwitchReinstate
 }
 
 // InFlight reports whether a switch has neither settled nor been canceled.

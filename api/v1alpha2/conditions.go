@@ -376,12 +376,12 @@ const (
 	// Next: fix the cause in the message. The operator tries again automatically.
 	// Run: kubectl describe release RELEASE -n NAMESPACE
 	ReasonWriteRefused = "WriteRefused"
-	// ReasonRollbackUndone: a person undoes a rollback, so the candidate needs no new votes.
+	// ReasonReinstated: a person undoes a rollback, so the candidate needs no new votes.
 	//
 	// On: Approved=True.
 	// Next: nothing. The operator switches to the candidate when its checks have passed.
 	// Run: kubectl get release RELEASE -n NAMESPACE --watch
-	ReasonRollbackUndone = "RollbackUndone"
+	ReasonReinstated = "Reinstated"
 	// ReasonBreakGlass: somebody on call promotes the candidate with break-glass.
 	//
 	// On: Approved=True.

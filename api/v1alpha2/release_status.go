@@ -963,8 +963,8 @@ const (
 	SwitchPromote SwitchReason = "Promote"
 	// SwitchBreakGlass: someone on call promoted the candidate with break-glass.
 	SwitchBreakGlass SwitchReason = "BreakGlass"
-	// SwitchUndo: a person undid a rollback.
-	SwitchUndo SwitchReason = "Undo"
+	// SwitchReinstate: a user reinstated the rolled-back revision. The value is the one in the audit archives of all versions.
+	SwitchReinstate SwitchReason = "Undo"
 	// SwitchRestore: a cluster administrator confirmed a revision from a backup, or a deleted Release returned. Its color keeps the traffic.
 	SwitchRestore SwitchReason = "Restore"
 	// SwitchRollback: the active revision failed, or someone requested a rollback.

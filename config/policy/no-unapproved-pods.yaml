@@ -5,7 +5,7 @@
 # The operator copies what they allow into the ReleaseIndex.
 #
 # If an ApprovalPolicy sets unmanagedWorkloads.action to Deny, a Pod starts only if it belongs to a Release,
-# or has an exception. Package otherworkloads has the same rule, and a test compares the two. The label of a
+# or has an exception. Package unmanaged has the same rule, and a test compares the two. The label of a
 # Release proves enough, because the policies for Pods, workloads and Jobs protect it.
 #
 # A Pod with an exception also has to meet the Pod Security level of the ApprovalPolicies. Kubernetes enforces a level
@@ -104,7 +104,7 @@ spec:
       has(s.downwardAPI) && s.downwardAPI.?items.orValue([]).all(i, i.?fieldRef.?fieldPath.orValue('') == 'metadata.namespace') ||
       s.?configMap.?items.orValue([]).size() == 1 &&
       s.configMap.name + '/' + s.configMap.items[0].path in ['kube-root-ca.crt/ca.crt', 'openshift-service-ca.crt/service-ca.crt'])).map(v, v.name)
-  # The fields are those of otherworkloads.ToleratedPod.
+  # The fields are those of unmanaged.ToleratedPod.
   - name: adopted
     expression: >-
       variables.starts && request.operation == 'CREATE' && has(params.adopted) &&

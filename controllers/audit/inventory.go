@@ -13,7 +13,7 @@ import (
 	"github.com/countersign/countersign/api/v1alpha2"
 	"github.com/countersign/countersign/internal/approval/record"
 	"github.com/countersign/countersign/internal/server/paging"
-	"github.com/countersign/countersign/internal/workload/otherworkloads"
+	"github.com/countersign/countersign/internal/workload/unmanaged"
 	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
@@ -94,10 +94,10 @@ func (k *Keeper) collectInventory(ctx context.Context) ([]*record.Inventory, err
 			}
 		}
 
-		if !otherworkloads.RulesOf(policies.Items, namespace).Apply {
+		if !unmanaged.RulesOf(policies.Items, namespace).Apply {
 			continue
 		}
-		others, err := k.listOtherWorkloads(ctx, namespace, releaseNames)
+		others, err := k.listUnmanagedWorkloads(ctx, namespace, releaseNames)
 		if err != nil {
 			return nil, err
 		}
@@ -109,12 +109,12 @@ func (k *Keeper) collectInventory(ctx context.Context) ([]*record.Inventory, err
 	return chunks, nil
 }
 
-// listOtherWorkloads returns the images of the workloads that belong to none of the Releases, by the name of the workload.
+// listUnmanagedWorkloads returns the images of the workloads that belong to none of the Releases, by the name of the workload.
 // It includes the workloads for which a policy makes an exception.
-func (k *Keeper) listOtherWorkloads(ctx context.Context, namespace string, releases []string) (map[string][]string, error) {
+func (k *Keeper) listUnmanagedWorkloads(ctx context.Context, namespace string, releases []string) (map[string][]string, error) {
 	found := map[string][]string{}
-	withoutExceptions := otherworkloads.Rules{Apply: true}
-	filter := &client.ListOptions{Namespace: namespace, LabelSelector: otherworkloads.Selector(releases)}
+	withoutExceptions := unmanaged.Rules{Apply: true}
+	filter := &client.ListOptions{Namespace: namespace, LabelSelector: unmanaged.Selector(releases)}
 	for pod, err := range paging.List[*corev1.Pod](ctx, k.Pods, &corev1.PodList{}, paging.Limits{PageSize: podPageSize}, filter) {
 		if err != nil {
 			return nil, err

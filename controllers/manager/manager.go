@@ -187,7 +187,7 @@ func (p *process) setUpOperator(ctx context.Context) error {
 		p.mgr.Add(ring),
 		p.mgr.Add(tester),
 		(&approvalpolicy.Reconciler{Client: p.mgr.GetClient()}).SetupWithManager(p.mgr),
-		(&releaseindex.OtherWorkloadsReconciler{Client: cached, Live: live}).SetupWithManager(p.mgr),
+		(&releaseindex.UnmanagedWorkloadsReconciler{Client: cached, Live: live}).SetupWithManager(p.mgr),
 		(&hookstore.Reconciler{Client: cached, Live: live, Now: time.Now}).SetupWithManager(ctx, p.mgr),
 		(&releaseindex.Reconciler{Client: cached, Live: live, Now: time.Now}).SetupWithManager(p.mgr),
 	); err != nil {

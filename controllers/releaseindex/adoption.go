@@ -14,7 +14,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/log"
 
 	"github.com/countersign/countersign/api/v1alpha2"
-	"github.com/countersign/countersign/internal/workload/otherworkloads"
+	"github.com/countersign/countersign/internal/workload/unmanaged"
 )
 
 // The API server reads the adopted Pods for each new Pod of the namespace, so they have these limits.
@@ -27,7 +27,7 @@ const (
 // It reads Pods and not their workloads, because somebody can change a template without running it.
 //
 //guard:i21
-func (r *Reconciler) tolerateRunningPods(ctx context.Context, index *v1alpha2.ReleaseIndex, rules otherworkloads.Rules) error {
+func (r *Reconciler) tolerateRunningPods(ctx context.Context, index *v1alpha2.ReleaseIndex, rules unmanaged.Rules) error {
 	if !r.Now().Before(rules.AdoptionUntil) {
 		index.Adopted = nil
 		return nil
@@ -43,7 +43,7 @@ func (r *Reconciler) tolerateRunningPods(ctx context.Context, index *v1alpha2.Re
 		if err != nil {
 			return err
 		}
-		spec := otherworkloads.ToleratedPod(&pod.Spec)
+		spec := unmanaged.ToleratedPod(&pod.Spec)
 		isListed := slices.ContainsFunc(adopted.Pods, func(other corev1.PodSpec) bool { return equality.Semantic.DeepEqual(other, spec) })
 		switch {
 		case pod.Status.Phase == corev1.PodPending || isListed || rules.Judge(&pod.Spec).Allowed:

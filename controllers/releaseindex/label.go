@@ -11,7 +11,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha2"
 	"github.com/countersign/countersign/internal/approval"
-	"github.com/countersign/countersign/internal/workload/otherworkloads"
+	"github.com/countersign/countersign/internal/workload/unmanaged"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/types"
@@ -61,7 +61,7 @@ func (r *Reconciler) reconcileNamespace(ctx context.Context, name string) (reque
 	}
 
 	inspect := func(index *v1alpha2.ReleaseIndex) error { return r.inspectNamespace(ctx, index) }
-	adopt := func(index *v1alpha2.ReleaseIndex, rules otherworkloads.Rules) error {
+	adopt := func(index *v1alpha2.ReleaseIndex, rules unmanaged.Rules) error {
 		return r.tolerateRunningPods(ctx, index, rules)
 	}
 	index, err := Write(ctx, r.Client, name, inspect, adopt)

@@ -40,7 +40,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha2"
 	"github.com/countersign/countersign/internal/approval"
-	"github.com/countersign/countersign/internal/workload/otherworkloads"
+	"github.com/countersign/countersign/internal/workload/unmanaged"
 	corev1 "k8s.io/api/core/v1"
 	networkingv1 "k8s.io/api/networking/v1"
 	"k8s.io/apimachinery/pkg/api/equality"
@@ -151,7 +151,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 //guard:i3
 func Write(
 	ctx context.Context, c client.Client, namespace string,
-	inspect func(*v1alpha2.ReleaseIndex) error, adopt func(*v1alpha2.ReleaseIndex, otherworkloads.Rules) error,
+	inspect func(*v1alpha2.ReleaseIndex) error, adopt func(*v1alpha2.ReleaseIndex, unmanaged.Rules) error,
 ) (*v1alpha2.ReleaseIndex, error) {
 	var releases v1alpha2.ReleaseList
 	if err := c.List(ctx, &releases, client.InNamespace(namespace), client.UnsafeDisableDeepCopy); err != nil {
@@ -197,7 +197,7 @@ func Write(
 	}
 	next.Resizers = approval.TrustedTo(approval.Applicable(policies.Items, namespace), v1alpha2.ResizePods)
 	next.Resizers = next.Resizers[:min(len(next.Resizers), v1alpha2.IndexLimit)]
-	workloadRules := otherworkloads.RulesOf(policies.Items, namespace)
+	workloadRules := unmanaged.RulesOf(policies.Items, namespace)
 	next.Refusals = workloadRules.Refusals
 	next.PodSecurity = workloadRules.PodSecurity
 	if err := adopt(next, workloadRules); err != nil {

@@ -58,7 +58,8 @@ func specWithDeployments(ctx context.Context, live client.Reader, rel *v1alpha2.
 		}
 	}
 	spec := resolved.From(rel, objects)
-	spec.Workloads = slices.DeleteFunc(spec.Workloads, func(workload resolved.Workload) bool { return workload.Kind != v1alpha2.Deployment })
+	isCronJob := func(workload resolved.Workload) bool { return workload.Kind == v1alpha2.CronJobKind }
+	spec.Workloads = slices.DeleteFunc(spec.Workloads, isCronJob)
 	return spec
 }
 

@@ -56,7 +56,7 @@ func (w *Webhook) knownCommands() []command {
 		},
 		{key: v1alpha2.EndObservationAnnotation, validValue: observationToEnd},
 		{key: v1alpha2.LeaveAnnotation, validValue: func(*v1alpha2.Release) (string, string) { return "true", "" }},
-		{key: v1alpha2.ReinstateAnnotation, validValue: w.undoTarget}, // the last, because it removes the request for a rollback
+		{key: v1alpha2.ReinstateAnnotation, validValue: w.reinstateTarget}, // the last, because it removes the request for a rollback
 	}
 }
 
@@ -182,8 +182,8 @@ func (w *Webhook) checkCommand(ctx context.Context, r *request, cmd command, val
 
 	validValue, whyNot := cmd.validValue(r.old)
 	if whyNot != "" {
-		mayMeanUndo := cmd.key == v1alpha2.RollbackAnnotation || cmd.key == v1alpha2.RetryAnnotation
-		if mayMeanUndo && r.old.Status.RolledBack.Undoable(w.Now()) {
+		mayMeanReinstate := cmd.key == v1alpha2.RollbackAnnotation || cmd.key == v1alpha2.RetryAnnotation
+		if mayMeanReinstate && r.old.Status.RolledBack.MayBeReinstated(w.Now()) {
 			return refuse("Request", "%s\nIf the last rollback was a mistake, reinstate that version: %s",
 				whyNot, wording.PluginCommand(r.new, "reinstate"))
 		}
@@ -237,7 +237,7 @@ func (w *Webhook) checkEligibility(ctx context.Context, r *request, key string) 
 	var why approval.Explanation
 	if key == v1alpha2.ReinstateAnnotation {
 		what = "reinstate the rolled-back version"
-		why = approval.WhyNoUndo(policies, &r.old.Status, r.user, groups, permitted...)
+		why = approval.WhyNotReinstatable(policies, &r.old.Status, r.user, groups, permitted...)
 	} else {
 		what = "end the observation"
 		why = approval.WhyObservationCannotEnd(policies, r.old.Status.Active, w.Now(), r.user, groups, permitted...)
@@ -279,11 +279,11 @@ func isRollbackWithReason(rel *v1alpha2.Release, value string) bool {
 	return request == rel.Status.Active.RollbackRequest() && len(reason) <= receipt.MaxComment
 }
 
-// undoTarget returns the revision that the last rollback replaced, if people can undo that rollback now.
+// reinstateTarget returns the revision that the last rollback replaced, if people can undo that rollback now.
 //
 //guard:i6
-func (w *Webhook) undoTarget(rel *v1alpha2.Release) (digest, whyNot string) {
-	if why := rel.Status.WhyNoUndo(w.Now()); why != "" {
+func (w *Webhook) reinstateTarget(rel *v1alpha2.Release) (digest, whyNot string) {
+	if why := rel.Status.WhyNotReinstatable(w.Now()); why != "" {
 		return "", "You cannot reinstate a version of Release " + rel.Name + ".\n" + why
 	}
 	return rel.Status.RolledBack.Digest, ""

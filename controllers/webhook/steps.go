@@ -23,7 +23,7 @@ import (
 	"github.com/countersign/countersign/internal/revision/resolved"
 	"github.com/countersign/countersign/internal/revision/stepjob"
 	"github.com/countersign/countersign/internal/workload/hook"
-	"github.com/countersign/countersign/internal/workload/otherworkloads"
+	"github.com/countersign/countersign/internal/workload/unmanaged"
 )
 
 // JobPath is the URL path of the webhook for new Jobs.
@@ -127,7 +127,7 @@ func (w *Webhook) findRefusingPolicy(ctx context.Context, job *batchv1.Job) stri
 	if err := w.Reader.List(ctx, &policies, client.UnsafeDisableDeepCopy); err != nil {
 		return ""
 	}
-	return otherworkloads.RulesOf(policies.Items, job.Namespace).Judge(&job.Spec.Template.Spec).RefusedBy
+	return unmanaged.RulesOf(policies.Items, job.Namespace).Judge(&job.Spec.Template.Spec).RefusedBy
 }
 
 // signHook returns the receipt of a new hook.

@@ -132,7 +132,7 @@ func (w *Webhook) SetupWithManager(mgr manager.Manager) error {
 	register(BackupPath, others.withOwnSmall(2), admission.HandlerFunc(w.handleBackup))
 	register(ServicePath, others.withOwnSmall(4), services)
 	register(DeploymentPath, others.withOwnSmall(2), deployments)
-	register(OtherWorkloadsPath, others.withOwnSmall(2), admission.HandlerFunc(w.handleOtherWorkload))
+	register(UnmanagedWorkloadsPath, others.withOwnSmall(2), admission.HandlerFunc(w.handleUnmanagedWorkload))
 	register(JobPath, others.withOwnSmall(2), admission.HandlerFunc(w.HandleJob))
 	register(FirstPodsPath, others.withOwnSmall(2), admission.HandlerFunc(w.handleFirstPods))
 	register(CheckTemplatePath, others.withOwnSmall(2), admission.HandlerFunc(handleCheckTemplate))

@@ -46,7 +46,7 @@ func TestAReleaseWithoutServicesPromotesAndRollsBack(t *testing.T) {
 	w.run()
 	w.wantsStarts("mail v1, invoices v1")
 	w.ask(v1alpha2.RollbackAnnotation, "", "")
-	w.askUndo("olga")
+	w.askToReinstate("olga")
 	w.pass(time.Minute)
 	w.wantsStarts("mail v2, invoices v2")
 	if w.colors[blue].exists || w.colors[green].exists || len(w.rel.Status.History) != 4 {
@@ -62,7 +62,7 @@ func TestAnEarlierRequestToUndoWaitsForTheRestOfAnApply(t *testing.T) {
 	w.wantsStarts("mail v2, invoices v2, mail v1, invoices v1")
 	w.ask(v1alpha2.RollbackAnnotation, "", "")
 	w.editParts("v3")
-	w.askUndo("olga")
+	w.askToReinstate("olga")
 	w.pass(time.Minute)
 
 	w.editParts("v2") // an apply of v4 passes through this state

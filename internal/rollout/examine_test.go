@@ -237,7 +237,7 @@ func (w *model) mayPromote(s world.World, d effect.Decision, a effect.ShiftTraff
 		w.t.Errorf("I1: %s does not say by which policies", spell(a))
 	}
 	until := verdict.ValidUntil
-	if back := d.Status.RolledBack; sw.Reason == v1alpha2.SwitchUndo {
+	if back := d.Status.RolledBack; sw.Reason == v1alpha2.SwitchReinstate {
 		if !w.promoted[sw.To.Digest] || sw.To.TemplateHash != back.TemplateHash || len(verdict.Vetoes) > 0 || !s.SelfTest.Intact || !a.ValidUntil.Equal(back.Time.Add(24*time.Hour)) {
 			w.t.Errorf("I1: %s undoes the rollback of %+v, and the votes come to %+v", spell(a), back, verdict)
 		}

@@ -48,7 +48,7 @@ func (w *model) rollBack() {
 func (w *model) reinstate() {
 	w.t.Helper()
 	approved := w.rel.Status.RolledBack.Digest
-	w.askUndo("olga")
+	w.askToReinstate("olga")
 	w.run()
 	w.pass(time.Minute)
 	if w.rel.Status.Active.Digest != approved {

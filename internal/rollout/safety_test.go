@@ -331,8 +331,8 @@ func TestUnwatchedTimeDoesNotCount(t *testing.T) {
 	})
 }
 
-// askUndo asks to undo the last rollback.
-func (w *model) askUndo(by string) {
+// askToReinstate asks to undo the last rollback.
+func (w *model) askToReinstate(by string) {
 	w.ask(v1alpha2.ReinstateAnnotation, w.rel.Status.RolledBack.Digest, by)
 }
 
@@ -353,7 +353,7 @@ func TestUndoingARollback(t *testing.T) {
 	refused := func(change func(*model)) func(*testing.T) {
 		return func(t *testing.T) {
 			w := mistaken(t)
-			w.askUndo("olga")
+			w.askToReinstate("olga")
 			change(w)
 			w.run()
 			w.pass(time.Minute)
@@ -366,10 +366,10 @@ func TestUndoingARollback(t *testing.T) {
 			approved := w.rel.Status.RolledBack.Digest
 			clear(w.votes)
 			w.policies[0].ChangeFreeze = "INC-1"
-			w.askUndo("olga")
+			w.askToReinstate("olga")
 			w.run()
 			w.wantsActions("VerifyGate", "Scale green 3", "RoutePreview shop-preview green", "Shift green epoch 4")
-			if h := w.rel.Status.History[0]; h.Reason != v1alpha2.SwitchUndo || h.AskedBy != "olga" || h.Digest != approved || !slices.Equal(h.Approvers, []string{"bob"}) {
+			if h := w.rel.Status.History[0]; h.Reason != v1alpha2.SwitchReinstate || h.AskedBy != "olga" || h.Digest != approved || !slices.Equal(h.Approvers, []string{"bob"}) {
 				t.Errorf("the history has %+v", h)
 			}
 			w.wants(v1alpha2.PhaseObserving)
@@ -382,14 +382,14 @@ func TestUndoingARollback(t *testing.T) {
 		"works after the spec has returned to that revision": func(t *testing.T) {
 			w := mistaken(t)
 			w.edit("v3")
-			w.askUndo("olga")
+			w.askToReinstate("olga")
 			w.run()
 			w.wantsStalled(v1alpha2.ReasonRollbackImpossible, "the spec or its configuration has changed")
 			w.edit("v2")
 			w.run()
 			w.wantsTraffic(green)
 		},
-		"not by an author": refused(func(w *model) { w.askUndo(w.rel.Status.RolledBack.Authors[0]) }),
+		"not by an author": refused(func(w *model) { w.askToReinstate(w.rel.Status.RolledBack.Authors[0]) }),
 		"not after a veto, although that person has voted on another version since": refused(func(w *model) {
 			w.reject("carol")
 			w.edit("v3")
@@ -401,7 +401,7 @@ func TestUndoingARollback(t *testing.T) {
 		"without rules, an author can undo an automatic rollback": func(t *testing.T) {
 			w := mistaken(t)
 			w.policies = []approval.Policy{{Name: "staging", WithoutApproval: true}}
-			w.askUndo(w.rel.Status.RolledBack.Authors[0])
+			w.askToReinstate(w.rel.Status.RolledBack.Authors[0])
 			w.run()
 			w.wantsTraffic(green)
 		},
@@ -410,12 +410,12 @@ func TestUndoingARollback(t *testing.T) {
 			w.ask(v1alpha2.RollbackAnnotation, w.rel.Status.Active.Digest, "olga")
 			w.run()
 			w.ask(v1alpha2.RollbackAnnotation, "", "")
-			w.askUndo(w.rel.Status.RolledBack.Authors[0])
+			w.askToReinstate(w.rel.Status.RolledBack.Authors[0])
 			w.run()
 			w.pass(time.Minute)
 			w.wantsTraffic(blue)
 			w.wantsStalled(v1alpha2.ReasonRollbackImpossible, "is an author of the revision")
-			w.askUndo("olga")
+			w.askToReinstate("olga")
 			w.run()
 			w.wantsTraffic(green)
 		},
@@ -427,13 +427,13 @@ func TestUndoingARollback(t *testing.T) {
 		"the status names a veto as the blocker": func(t *testing.T) {
 			w := mistaken(t)
 			w.reject("carol")
-			w.askUndo("olga")
+			w.askToReinstate("olga")
 			w.run()
 			w.wantsStalled(v1alpha2.ReasonRolledBack, "carol has vetoed the revision")
 		},
 		"the status names a request for the rollback as the blocker": func(t *testing.T) {
 			w := mistaken(t)
-			w.askUndo("olga")
+			w.askToReinstate("olga")
 			w.rel.Annotations[v1alpha2.RollbackAnnotation] = w.rel.Status.RolledBack.Digest
 			w.run()
 			w.wantsTraffic(blue)
@@ -442,7 +442,7 @@ func TestUndoingARollback(t *testing.T) {
 		"a failed try is not repeated until a person asks again": func(t *testing.T) {
 			w := mistaken(t)
 			w.outcomes["smoke"] = v1alpha2.CheckFailed
-			w.askUndo("olga")
+			w.askToReinstate("olga")
 			w.run()
 			clear(w.outcomes)
 			w.pass(time.Minute)
@@ -450,14 +450,14 @@ func TestUndoingARollback(t *testing.T) {
 			w.ask(v1alpha2.ReinstateAnnotation, "", "")
 			w.run()
 			w.wantsStalled(v1alpha2.ReasonCheckFailed, "smoke")
-			w.askUndo("olga")
+			w.askToReinstate("olga")
 			w.run()
 			w.wantsTraffic(green)
 		},
 		"does not replace the votes for a newer revision": func(t *testing.T) {
 			w := mistaken(t)
 			w.outcomes["smoke"] = v1alpha2.CheckRunning
-			w.askUndo("olga")
+			w.askToReinstate("olga")
 			w.run()
 			w.edit("v3")
 			clear(w.outcomes)
@@ -469,7 +469,7 @@ func TestUndoingARollback(t *testing.T) {
 		"ends when the spec returns to the active revision": func(t *testing.T) {
 			w := mistaken(t)
 			w.outcomes["smoke"] = v1alpha2.CheckRunning
-			w.askUndo("olga")
+			w.askToReinstate("olga")
 			w.run()
 			w.edit("v1")
 			w.run()
@@ -481,7 +481,7 @@ func TestUndoingARollback(t *testing.T) {
 		"a withdrawn request does not revive the old votes": func(t *testing.T) {
 			w := mistaken(t)
 			w.frozen = "a policy is gone"
-			w.askUndo("olga")
+			w.askToReinstate("olga")
 			w.run()
 			w.wantsStalled(v1alpha2.ReasonGateBroken, "a policy is gone")
 			w.ask(v1alpha2.ReinstateAnnotation, "", "")

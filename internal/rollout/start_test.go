@@ -167,7 +167,7 @@ func TestApprovalBeforeStart(t *testing.T) {
 			w.pass(time.Minute)
 			w.wantsReplicas(green, 0)
 			w.withdraw("bob")
-			w.askUndo("olga")
+			w.askToReinstate("olga")
 			w.run()
 			w.wantsTraffic(green)
 		},

@@ -413,7 +413,7 @@ func TestStepsAndOtherChanges(t *testing.T) {
 			w.wantsTraffic(blue)
 			delete(w.rel.Annotations, v1alpha2.RollbackAnnotation)
 			w.rel.Status.PrePromotionJobs = nil // the undoing does not depend on the record
-			w.askUndo("erin")
+			w.askToReinstate("erin")
 			w.pass(time.Minute)
 			w.wantsTraffic(green)
 			w.wantsSteps("", 2)

@@ -82,15 +82,15 @@ func Of(before, after *revision.Revision, changes []Change, facts Facts) Summary
 	if before == nil && facts.HasEarlierRevision {
 		s.Warnings = slices.Insert(s.Warnings, 0, "The earlier revision is not available, so everything appears as new")
 	}
-	undo := describeUndo(after, before != nil || facts.HasEarlierRevision)
+	undo := describeReinstatement(after, before != nil || facts.HasEarlierRevision)
 	for _, object := range facts.RequiredObjects {
 		if object.Missing && !object.OnlyForRollback {
 			s.Warnings = append(s.Warnings, DescribeMissingObject(object))
 			undo += ". But a rollback needs " + object.Kind + " " + object.Name + ", which is gone"
 		}
 	}
-	s.Warnings = append(s.Warnings, warnOfOtherWorkloads(facts.UnmanagedWorkloads)...)
-	if others := describeOtherWorkloads(facts.UnmanagedWorkloads); others != "" {
+	s.Warnings = append(s.Warnings, warnOfUnmanagedWorkloads(facts.UnmanagedWorkloads)...)
+	if others := describeUnmanagedWorkloads(facts.UnmanagedWorkloads); others != "" {
 		s.Answers = append(s.Answers, Answer{"What is left out", others})
 	}
 	s.Answers = append(s.Answers,
@@ -370,7 +370,7 @@ func nameFew(noun string, names []string) string {
 	return "the " + noun + " " + wording.Few(names, maxNames)
 }
 
-func describeUndo(after *revision.Revision, hasEarlierRevision bool) string {
+func describeReinstatement(after *revision.Revision, hasEarlierRevision bool) string {
 	switch {
 	case !hasEarlierRevision && after.Adopted == nil:
 		return "No. There is no earlier version to return to"

@@ -180,7 +180,7 @@ func TestUndoStartsNoPodWithoutItsRecord(t *testing.T) {
 	s.awaitNoStart(t, "green")
 	s.delete(t, binding)
 	s.AwaitActive(t, second)
-	if r := s.awaitRecorded(t, "Promote Promote Rollback Start Undo")[3]; r.Switch.Reason != v1alpha2.SwitchUndo || r.Switch.To != second || !slices.Equal(r.By, []string{email("alice")}) {
+	if r := s.awaitRecorded(t, "Promote Promote Rollback Start Undo")[3]; r.Switch.Reason != v1alpha2.SwitchReinstate || r.Switch.To != second || !slices.Equal(r.By, []string{email("alice")}) {
 		t.Errorf("the record of the start is %+v, with %+v", r, r.Switch)
 	}
 }

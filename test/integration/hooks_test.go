@@ -270,7 +270,7 @@ func TestApproversSeeAStatefulSetChange(t *testing.T) {
 	sharedPool.join(t)
 	s := openShop(t)
 	s.allow(t, s.Namespace, "edit", email("dev"))
-	hasState := func(state v1alpha2.OtherWorkloadState) func(*v1alpha2.Release) bool {
+	hasState := func(state v1alpha2.UnmanagedWorkloadState) func(*v1alpha2.Release) bool {
 		return func(r *v1alpha2.Release) bool {
 			isOfOpenShop := func(other v1alpha2.UnmanagedWorkloadStatus) bool { return other.Kind == "RoleBinding" }
 			others := slices.DeleteFunc(slices.Clone(r.Status.UnmanagedWorkloads), isOfOpenShop)

@@ -53,7 +53,7 @@ func (s *sim) requestEndOfObservation() {
 	if rel.Annotations[key] == request || s.edit(u, func(r *v1alpha2.Release) { annotate(r, key, request) }) != nil {
 		return
 	}
-	if q := (question{policies: live[*v1alpha2.ApprovalPolicy](s, kindPolicy, nil)}); !q.mayUndo(u) {
+	if q := (question{policies: live[*v1alpha2.ApprovalPolicy](s, kindPolicy, nil)}); !q.mayReinstate(u) {
 		s.violate("I3", "the webhook lets %s end an observation, who may neither approve nor break glass", u.name)
 	}
 }

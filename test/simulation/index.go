@@ -8,7 +8,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha2"
 	"github.com/countersign/countersign/controllers/releaseindex"
-	"github.com/countersign/countersign/internal/workload/otherworkloads"
+	"github.com/countersign/countersign/internal/workload/unmanaged"
 	"k8s.io/apimachinery/pkg/types"
 )
 
@@ -29,7 +29,7 @@ func (s *sim) keepIndex() {
 	_, err := releaseindex.Write(context.Background(), c, namespace, func(i *v1alpha2.ReleaseIndex) error {
 		i.Inspected = true // the namespace of the model always had its label
 		return nil
-	}, func(*v1alpha2.ReleaseIndex, otherworkloads.Rules) error { return nil }) // no policy of the model refuses other Pods
+	}, func(*v1alpha2.ReleaseIndex, unmanaged.Rules) error { return nil }) // no policy of the model refuses other Pods
 	s.must(err)
 }
 

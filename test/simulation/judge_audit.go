@@ -112,7 +112,7 @@ func (o *oracle) onRecord(r record) {
 			o.startRecorded(r.actor, digest, "step "+after.Name)
 		}
 	case *appsv1.Deployment:
-		o.undoRecorded(r, after)
+		o.reinstatementRecorded(r, after)
 	case *v1alpha2.Release:
 		o.waitingRecords(r, after)
 		for _, h := range after.Status.History {
@@ -173,15 +173,15 @@ func (o *oracle) startRecorded(actor, digest, what string) {
 	q.origin = o.originOf(digest, activeIn(by.run.read))
 	switch {
 	case q.unmet() == "":
-	case o.archive.started[startID{digest, v1alpha2.SwitchBreakGlass}], o.archive.started[startID{digest, v1alpha2.SwitchUndo}]:
+	case o.archive.started[startID{digest, v1alpha2.SwitchBreakGlass}], o.archive.started[startID{digest, v1alpha2.SwitchReinstate}]:
 		o.sim.seen.add("starts without votes recorded")
 	default:
 		o.sim.violate("I22", "%s starts without votes, and without a record", what)
 	}
 }
 
-// undoRecorded checks I22: under each policy, a revision that was rolled back gets Pods only after the record of its undo.
-func (o *oracle) undoRecorded(r record, now *appsv1.Deployment) {
+// reinstatementRecorded checks I22: under each policy, a revision that was rolled back gets Pods only after the record of its undo.
+func (o *oracle) reinstatementRecorded(r record, now *appsv1.Deployment) {
 	was, _ := r.before.(*appsv1.Deployment)
 	if !isOperator(r.actor) || *now.Spec.Replicas == 0 || was != nil && *now.Spec.Replicas <= *was.Spec.Replicas {
 		return
@@ -189,7 +189,7 @@ func (o *oracle) undoRecorded(r record, now *appsv1.Deployment) {
 	run := o.sim.operatorNamed(r.actor).run
 	st := &cmp.Or(run.wrote, run.read).Status
 	if back := st.RolledBack; back != nil && st.Candidate != nil && st.Candidate.Digest == back.Digest && !st.Switch.InFlight() &&
-		now.Spec.Template.Labels[v1alpha2.RevisionLabel] == back.RevisionHash && !o.archive.started[startID{back.Digest, v1alpha2.SwitchUndo}] {
+		now.Spec.Template.Labels[v1alpha2.RevisionLabel] == back.RevisionHash && !o.archive.started[startID{back.Digest, v1alpha2.SwitchReinstate}] {
 		o.sim.violate("I22", "%s gets Pods of the revision that was rolled back, without the record of an undo", r.key)
 	}
 }

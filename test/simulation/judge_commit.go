@@ -61,7 +61,7 @@ func (o *oracle) committed(actor string, rel *v1alpha2.Release, now *v1alpha2.Re
 		o.adopted(actor, c, now)
 		o.byBreakGlass(actor, sw, now, c)
 		o.sim.plot(actor)
-	case v1alpha2.SwitchUndo:
+	case v1alpha2.SwitchReinstate:
 		o.promotion(actor, rel, c)
 		o.undo(actor, sw, c)
 		o.sim.plot(actor)
@@ -152,7 +152,7 @@ func (o *oracle) continuedRollback(was, now *v1alpha2.SwitchStatus) *commitment 
 func (o *oracle) promotion(actor string, rel *v1alpha2.Release, c *commitment) {
 	policies := o.policiesSeen(actor)
 	by := o.sim.operatorNamed(actor)
-	switch byVotes := c.reason != v1alpha2.SwitchUndo; {
+	switch byVotes := c.reason != v1alpha2.SwitchReinstate; {
 	case byVotes && by != nil && by.keyless:
 		o.sim.violate("I14", "an operator without a key for receipts promotes")
 	case byVotes && len(policies) == 0:

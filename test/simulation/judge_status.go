@@ -45,7 +45,7 @@ func (o *oracle) status(actor string, before, after *v1alpha2.Release) {
 	o.reviewed(actor, was, now)
 	o.landed(was, now)
 	o.authorsReturn(was, now)
-	o.noteVetoOfUndo(now)
+	o.noteVetoOfReinstatement(now)
 	o.jobsSeen(now)
 	o.unknownAuthorStays(was, now)
 	if sw := now.Switch; sw != nil && (was.Switch == nil || was.Switch.Epoch != sw.Epoch) {
@@ -234,7 +234,7 @@ func (o *oracle) happened(c *commitment, was *v1alpha2.ReleaseStatus, at time.Ti
 	c.landed = true
 	o.countWorkloadChanges(c)
 	switch c.reason {
-	case v1alpha2.SwitchPromote, v1alpha2.SwitchBreakGlass, v1alpha2.SwitchUndo:
+	case v1alpha2.SwitchPromote, v1alpha2.SwitchBreakGlass, v1alpha2.SwitchReinstate:
 		o.promoted[c.to.Digest], o.free, o.undone = c, c.active, undone{}
 		delete(o.returned, c.to.Digest)
 		delete(o.migrated, c.to.Digest)

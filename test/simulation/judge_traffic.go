@@ -218,7 +218,7 @@ func (o *oracle) gate(actor string, c *commitment) {
 	if c.by != "" {
 		unmet = func() string { return q.breakGlassRefused(c.by, c.secondBy, c.breakGlassRequests) }
 	}
-	if c.reason == v1alpha2.SwitchUndo {
+	if c.reason == v1alpha2.SwitchReinstate {
 		unmet = func() string { return q.veto() }
 	}
 	why := unmet()

@@ -118,6 +118,6 @@ func (s *sim) rollBackUnhealthy() {
 	}
 	s.seen.add("rollbacks at the end")
 	if s.parts.undo.on {
-		s.undoAtEnd(named(image))
+		s.reinstateAtEnd(named(image))
 	}
 }

@@ -478,13 +478,13 @@ webhooks:
     scope: Namespaced
 # This webhook warns about workloads that belong to no Release. It comes last, so that it sees the label
 # countersign.dev/template-of. It refuses only a change that would end running Pods without a replacement.
-- name: other-workloads.countersign.dev
+- name: unmanaged-workloads.countersign.dev
   admissionReviewVersions: [v1]
   clientConfig:
     service:
       namespace: {{ .Release.Namespace }}
       name: countersign-webhook
-      path: /validate-other-workloads
+      path: /validate-unmanaged-workloads
       port: 443
   failurePolicy: Ignore
   matchPolicy: Equivalent

@@ -66,14 +66,14 @@ func (p *plugin) reinstateCommand() *cobra.Command {
 func (p *plugin) reinstate(ctx context.Context, s *session.Session, rel *v1alpha2.Release) error {
 	versions := summary.VersionsOf(&rel.Status)
 	version := versions.RolledBack
-	if rel.Status.WhyNoUndo(s.Now()) == "" { // otherwise, PrepareUndo says why
+	if rel.Status.WhyNotReinstatable(s.Now()) == "" { // otherwise, PrepareReinstatement says why
 		failure := summary.DescribeRollback(&rel.Status, s.Now())
 		move := describeMove(rel, versions.Active, version)
 		if err := p.confirmTraffic("%s. This moves %s again. Reinstate %s?", failure, move, version); err != nil {
 			return err
 		}
 	}
-	if err := s.PrepareUndo(ctx, rel); err != nil {
+	if err := s.PrepareReinstatement(ctx, rel); err != nil {
 		return err
 	}
 	confirmation := fmt.Sprintf("Requested to reinstate %s. It gets the traffic again when its checks have passed.", version)

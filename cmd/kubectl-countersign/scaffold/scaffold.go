@@ -68,7 +68,7 @@ func Write(manifests Manifests, options Options) (string, error) {
 	a.addServices()
 	a.addSteps()
 	a.addChecks(options.Required)
-	a.nameOtherWorkloads()
+	a.nameUnmanagedWorkloads()
 	return a.printRelease(cmp.Or(options.Name, manifests.releaseName(), toLabel(a.baseName, v1alpha2.MaxName))), nil
 }
 
@@ -255,8 +255,8 @@ func (a *application) newServiceEntry(service *corev1.Service, target *appsv1.De
 	return e
 }
 
-// nameOtherWorkloads names the workloads that no Release can list. addSteps names the Jobs.
-func (a *application) nameOtherWorkloads() {
+// nameUnmanagedWorkloads names the workloads that no Release can list. addSteps names the Jobs.
+func (a *application) nameUnmanagedWorkloads() {
 	for _, object := range a.manifests {
 		if hook.TimeOf(object) == hook.AtOtherEvents {
 			continue

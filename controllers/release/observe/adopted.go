@@ -21,8 +21,8 @@ import (
 	"github.com/countersign/countersign/internal/revision/imageref"
 	"github.com/countersign/countersign/internal/rollout/apply"
 	"github.com/countersign/countersign/internal/rollout/world"
-	"github.com/countersign/countersign/internal/workload/otherworkloads"
 	"github.com/countersign/countersign/internal/workload/servicespec"
+	"github.com/countersign/countersign/internal/workload/unmanaged"
 )
 
 // A new Release can adopt an application that already runs. Until the first promotion, readInitialRevision resolves the
@@ -139,9 +139,9 @@ func (o *Observer) readAdoptedImages(ctx context.Context, w *world.World) (pinne
 }
 
 // When the operator takes over a Service, it narrows the selector to the adopted Pods or to the active color.
-// findOtherWorkloadsBehindServices finds a workload that would then lose its traffic. It also finds a workload that
+// findUnmanagedWorkloadsBehindServices finds a workload that would then lose its traffic. It also finds a workload that
 // takes the place of a removed workload, such as a StatefulSet.
-func (o *Observer) findOtherWorkloadsBehindServices(ctx context.Context, w *world.World) (err error) {
+func (o *Observer) findUnmanagedWorkloadsBehindServices(ctx context.Context, w *world.World) (err error) {
 	active := w.Release.Status.Active
 	outsideRelease := v1alpha2.ReleaseLabel + "!=" + w.Release.Name
 	for i := range w.Services {
@@ -150,17 +150,17 @@ func (o *Observer) findOtherWorkloadsBehindServices(ctx context.Context, w *worl
 		case w.IsNewService(active, svc):
 			joined := w.WorkloadToJoin(active, svc)
 			activePod := joined.Template.Spec
-			svc.OtherWorkload, err = o.findOtherWorkload(ctx, w, svc, activePod, outsideRelease)
-			if svc.OtherWorkload == "" && err == nil {
-				svc.OtherWorkload, err = o.findOtherWorkloadOfRelease(ctx, w, svc, joined)
+			svc.UnmanagedWorkload, err = o.findUnmanagedWorkload(ctx, w, svc, activePod, outsideRelease)
+			if svc.UnmanagedWorkload == "" && err == nil {
+				svc.UnmanagedWorkload, err = o.findUnmanagedWorkloadOfRelease(ctx, w, svc, joined)
 			}
 		case w.HasLostItsBackend(active, svc) && len(svc.Manifest.Selector) > 0:
 			asWritten := &world.Service{Name: svc.Name, Selector: svc.Manifest.Selector}
-			svc.OtherWorkload, err = o.findOtherWorkload(ctx, w, asWritten, corev1.PodSpec{}, outsideRelease)
+			svc.UnmanagedWorkload, err = o.findUnmanagedWorkload(ctx, w, asWritten, corev1.PodSpec{}, outsideRelease)
 		case w.WorkloadBesideAdopted == "" && awaitsAdoption(w, svc):
 			adopted := &w.AdoptedBehind(svc, svc.Selector).Adopted
 			notAdopted := fmt.Sprintf("%s!=%s,!%s", servicespec.HashLabel, adopted.PodTemplateHash, v1alpha2.ReleaseLabel)
-			w.WorkloadBesideAdopted, err = o.findOtherWorkload(ctx, w, svc, adopted.Template.Spec, notAdopted)
+			w.WorkloadBesideAdopted, err = o.findUnmanagedWorkload(ctx, w, svc, adopted.Template.Spec, notAdopted)
 		}
 		if err != nil {
 			return err
@@ -174,21 +174,21 @@ func awaitsAdoption(w *world.World, svc *world.Service) bool {
 	return len(w.SpecProblems) == 0 && svc.Owner == "" && w.AdoptedBehind(svc, svc.Selector) != nil
 }
 
-// findOtherWorkloadOfRelease names an active workload that a new Service selects beside the one that it would join.
-func (o *Observer) findOtherWorkloadOfRelease(
+// findUnmanagedWorkloadOfRelease names an active workload that a new Service selects beside the one that it would join.
+func (o *Observer) findUnmanagedWorkloadOfRelease(
 	ctx context.Context, w *world.World, svc *world.Service, joined *v1alpha2.Workload,
 ) (string, error) {
 	inPlace := fmt.Sprintf("%s,%[1]s!=%s", v1alpha2.InPlaceLabel, joined.Name)
-	if name, err := o.findOtherWorkload(ctx, w, svc, joined.Template.Spec, inPlace); name != "" || err != nil {
+	if name, err := o.findUnmanagedWorkload(ctx, w, svc, joined.Template.Spec, inPlace); name != "" || err != nil {
 		return name, err
 	}
 	blueGreen := fmt.Sprintf("%s=%s,%s!=%s", v1alpha2.ColorLabel, w.Release.Status.Active.Color, v1alpha2.WorkloadLabel, joined.Name)
-	return o.findOtherWorkload(ctx, w, svc, joined.Template.Spec, blueGreen)
+	return o.findUnmanagedWorkload(ctx, w, svc, joined.Template.Spec, blueGreen)
 }
 
-// findOtherWorkload names a workload that gets traffic from a Service, or returns an empty string. It looks among the Pods that
+// findUnmanagedWorkload names a workload that gets traffic from a Service, or returns an empty string. It looks among the Pods that
 // also match extraSelector. keptPod is the spec of the Pods that the Service will still select.
-func (o *Observer) findOtherWorkload(
+func (o *Observer) findUnmanagedWorkload(
 	ctx context.Context, w *world.World, svc *world.Service, keptPod corev1.PodSpec, extraSelector string,
 ) (string, error) {
 	selector, err := labels.Parse(fmt.Sprintf("%s,%s", labels.Set(svc.Selector), extraSelector))
@@ -208,7 +208,7 @@ func (o *Observer) findOtherWorkload(
 		}
 		// If not even the kept Pods declare the port, a missing port says nothing about this Pod.
 		if servicespec.DeclaresTargetPort(pod.Spec, svc.Ports) || !servicespec.DeclaresTargetPort(keptPod, svc.Ports) {
-			return otherworkloads.Name(pod), nil
+			return unmanaged.Name(pod), nil
 		}
 	}
 	return "", nil

@@ -43,7 +43,7 @@ var workloadLimits = paging.Limits{PageSize: 32, MaxPages: 4}
 // listing has the objects of a namespace that belong to no Release.
 type listing struct {
 	time    time.Time
-	objects []world.OtherWorkload
+	objects []world.UnmanagedWorkload
 	// unreadKinds could not be read, or have more objects than workloadLimits allows.
 	unreadKinds []string
 }
@@ -64,12 +64,13 @@ func (o *Observer) findWorkloadsOfApplication(w *world.World) {
 	}
 
 	key := objectKey{namespace: w.Release.Namespace}
-	if last, _ := o.Memory.listings.get(key, ""); hasCandidate && w.HasPassed(apply.OtherWorkloadsAreDueAt(status.Candidate, last.time)) {
+	last, _ := o.Memory.listings.get(key, "")
+	if hasCandidate && w.HasPassed(apply.UnmanagedWorkloadsAreDueAt(status.Candidate, last.time)) {
 		waitsLong := status.Candidate != nil && w.HasPassed(status.Candidate.StartTime.Add(watchAfter))
 		o.refreshListing(key, w.Now, waitsLong)
 	}
 	_, w.Application.IsBeingRead = o.Memory.runningListings.Load(key)
-	last, _ := o.Memory.listings.get(key, "")
+	last, _ = o.Memory.listings.get(key, "")
 	beganAfterPromotion := w.Application.IsLate && last.time.Truncate(time.Second).After(status.Active.StartTime.Time)
 	if beganAfterPromotion || w.HasPassed(last.time.Add(listingExpiry)) {
 		return
@@ -130,7 +131,7 @@ func (o *Observer) listOtherObjects(ctx context.Context, namespace string, now t
 		}
 		key := objectKey{namespace: namespace, kind: kind}
 		if objects, isUnchanged := o.Memory.unchanged.Load(key); isUnchanged {
-			result.objects = append(result.objects, objects.([]world.OtherWorkload)...)
+			result.objects = append(result.objects, objects.([]world.UnmanagedWorkload)...)
 			return
 		}
 
@@ -161,7 +162,7 @@ func (o *Observer) listOtherObjects(ctx context.Context, namespace string, now t
 // listKind also returns the objects that it has read before an error.
 func (o *Observer) listKind(
 	ctx context.Context, kind string, list client.ObjectList, filter *client.ListOptions,
-) (objects []world.OtherWorkload, err error) {
+) (objects []world.UnmanagedWorkload, err error) {
 	for object, err := range paging.List[client.Object](ctx, o.Live, list, workloadLimits, filter, paging.AnyVersion()) {
 		if err != nil {
 			return objects, err
@@ -190,7 +191,7 @@ type WatchFunc func(client.ObjectList, *client.ListOptions) (watch.Interface, er
 // costs one event for each list.
 //
 //guard:i18
-func (o *Observer) keepUntilChanged(key objectKey, objects []world.OtherWorkload, list client.ObjectList, filter *client.ListOptions) {
+func (o *Observer) keepUntilChanged(key objectKey, objects []world.UnmanagedWorkload, list client.ObjectList, filter *client.ListOptions) {
 	count := o.Memory.watches.Add(1)
 	defer o.Memory.watches.Add(-1)
 	if count > maxWatches {
@@ -208,7 +209,7 @@ func (o *Observer) keepUntilChanged(key objectKey, objects []world.OtherWorkload
 	o.Memory.unchanged.Delete(key)
 }
 
-func describeOtherObject(kind string, object client.Object) world.OtherWorkload {
+func describeOtherObject(kind string, object client.Object) world.UnmanagedWorkload {
 	var hash string
 	var err error
 	switch object := object.(type) {
@@ -226,7 +227,7 @@ func describeOtherObject(kind string, object client.Object) world.OtherWorkload 
 	if err != nil { // each change of such a template has to count
 		hash = fmt.Sprint(object.GetUID(), object.GetGeneration())
 	}
-	return world.OtherWorkload{
+	return world.UnmanagedWorkload{
 		Kind:         kind,
 		Name:         object.GetName(),
 		Application:  application.Of(object),

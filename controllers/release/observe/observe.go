@@ -40,7 +40,7 @@ import (
 	"github.com/countersign/countersign/internal/rollout/world"
 	"github.com/countersign/countersign/internal/text/textdiff"
 	"github.com/countersign/countersign/internal/workload/application"
-	"github.com/countersign/countersign/internal/workload/otherworkloads"
+	"github.com/countersign/countersign/internal/workload/unmanaged"
 )
 
 // Observer reads a World. It keeps state during a Read, so two goroutines cannot share it.
@@ -112,7 +112,7 @@ func (o *Observer) Read(ctx context.Context, rel *v1alpha2.Release, results []ch
 
 		// 4. The revision that ran before the Release existed. The search for other workloads has to know whether there is one.
 		o.readInitialRevision,
-		o.findOtherWorkloadsBehindServices,
+		o.findUnmanagedWorkloadsBehindServices,
 
 		// 5. The remaining ConfigMaps and Secrets. Only after 3 and 4 is it known which Secrets are still unread, and which
 		// copies the revisions need.
@@ -158,7 +158,7 @@ func (o *Observer) readPolicies(ctx context.Context, w *world.World) error {
 		return fmt.Errorf("list ApprovalPolicies: %w", err)
 	}
 	w.Policies = approval.Applicable(policies.Items, w.Release.Namespace)
-	w.UnmanagedWorkloads = otherworkloads.RulesOf(policies.Items, w.Release.Namespace)
+	w.UnmanagedWorkloads = unmanaged.RulesOf(policies.Items, w.Release.Namespace)
 	return nil
 }
 

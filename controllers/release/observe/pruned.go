@@ -87,7 +87,7 @@ func (o *Observer) findPrunedServices(ctx context.Context, w *world.World) {
 		case application.Helm:
 			svc.Presence = o.findInHelmRelease(ctx, w.Release.Namespace, svc)
 		case application.Flux: // It forgets an object that it does not prune.
-			hasNoPods := w.HasLostItsBackend(active, svc) && svc.OtherWorkload == ""
+			hasNoPods := w.HasLostItsBackend(active, svc) && svc.UnmanagedWorkload == ""
 			if hasNoPods {
 				svc.Presence = pruning.Gone
 			}

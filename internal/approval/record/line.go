@@ -50,12 +50,12 @@ func readRenamedFields(line []byte, policy *v1alpha2.ApprovalPolicySpec) error {
 	var archived struct {
 		Control struct {
 			Policy struct {
-				OtherWorkloads  any `json:"otherWorkloads"`
-				TrustedPrograms any `json:"trustedPrograms"`
+				UnmanagedWorkloads any `json:"otherWorkloads"`
+				TrustedPrograms    any `json:"trustedPrograms"`
 			} `json:"policy"`
 		} `json:"control"`
 	}
-	archived.Control.Policy.OtherWorkloads = &policy.UnmanagedWorkloads
+	archived.Control.Policy.UnmanagedWorkloads = &policy.UnmanagedWorkloads
 	archived.Control.Policy.TrustedPrograms = &policy.TrustedAutomation
 	return json.Unmarshal(line, &archived)
 }

@@ -141,7 +141,7 @@ func TestTheUndoOfAnEmergencyIsAnEmergency(t *testing.T) {
 	lines, _ := linked(append(all,
 		&record.Record{Type: record.TypeSwitch, Release: api, Switch: &record.Switch{Epoch: 6, Reason: v1alpha2.SwitchRollback, From: emergency.To, To: emergency.From}},
 		&record.Record{Type: record.TypeSwitch, Release: api, BreakGlassID: id, By: []string{"bob@example.com"},
-			Switch: &record.Switch{Epoch: 7, Reason: v1alpha2.SwitchUndo, From: emergency.From, To: emergency.To}},
+			Switch: &record.Switch{Epoch: 7, Reason: v1alpha2.SwitchReinstate, From: emergency.From, To: emergency.To}},
 	))
 	out := listed(t, filed(lines), Query{Kind: "emergencies"}, "")
 	if has(t, out, "Undo", "see record 9", "Emergencies: 1 (0 not reviewed)"); strings.Contains(out, " Rollback ") {

@@ -81,7 +81,7 @@ func bank(change func(*record.Record)) []*record.Record {
 	goBack(v1alpha2.SwitchRollback, may(2, 198))
 	promote(3, 2, 1, 32, 0, 2, 40)
 	goBack(v1alpha2.SwitchRollback, may(3, 41))
-	goBack(v1alpha2.SwitchUndo, may(3, 50))
+	goBack(v1alpha2.SwitchReinstate, may(3, 50))
 	for _, rule := range []string{"bank/security", "bank/security", record.RuleOfAuthors} {
 		all = append(all, &record.Record{Time: may(4, 0), Type: record.TypeVeto, Release: rel, Details: &record.Details{Time: may(4, 0), Digest: rule, Rule: rule}})
 	}

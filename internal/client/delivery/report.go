@@ -141,7 +141,7 @@ func (c *Collector) judgeReleases(verified *archive.Verification) (releases []*t
 		case v1alpha2.SwitchRollback:
 			replaced.hasFailed = true
 			replaced.recovery = new(between(replaced.row.Time, s.row.Time))
-		case v1alpha2.SwitchUndo: // The rollback was a mistake.
+		case v1alpha2.SwitchReinstate: // The rollback was a mistake.
 			reinstated := cmp.Or(promotions[s.row.To], &trafficSwitch{})
 			reinstated.hasFailed = false
 			reinstated.recovery = nil

@@ -219,7 +219,7 @@ func (v *visit) sendRequest(ctx context.Context) error {
 	case "retry":
 		err = v.session.Request(ctx, rel, v1alpha2.RetryAnnotation, seen)
 	case "undo":
-		if err := v.session.PrepareUndo(ctx, rel); err != nil {
+		if err := v.session.PrepareReinstatement(ctx, rel); err != nil {
 			return v.readAndShowRelease(ctx, capitalize(session.OneLine(err, "")), "")
 		}
 		err = v.session.Request(ctx, rel, v1alpha2.ReinstateAnnotation, seen)

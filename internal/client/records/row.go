@@ -141,7 +141,7 @@ func (row *Row) describeSwitch(s *record.Switch) {
 	row.Images = s.Images
 	row.Message = s.Message
 	row.Emergency = s.Reason == v1alpha2.SwitchBreakGlass || row.BreakGlassID != ""
-	row.Undo = s.Reason == v1alpha2.SwitchUndo
+	row.Undo = s.Reason == v1alpha2.SwitchReinstate
 	if s.Evidence != nil {
 		row.describeChanges(s.Evidence)
 		row.describeApproval(s.Evidence)

@@ -98,15 +98,15 @@ func WithReason(request, reason string) string {
 	return request + ";" + strings.ToValidUTF8(reason[:min(len(reason), receipt.MaxComment)], "")
 }
 
-// PrepareUndo returns an error unless people can undo the last rollback now. If an earlier request for that has failed, it removes
+// PrepareReinstatement returns an error unless people can undo the last rollback now. If an earlier request for that has failed, it removes
 // that request. It then waits until the operator has seen the removal, because only then does a new request count.
-func (s *Session) PrepareUndo(ctx context.Context, rel *v1alpha2.Release) error {
-	if why := rel.Status.WhyNoUndo(s.Now()); why != "" {
+func (s *Session) PrepareReinstatement(ctx context.Context, rel *v1alpha2.Release) error {
+	if why := rel.Status.WhyNotReinstatable(s.Now()); why != "" {
 		return fmt.Errorf("you cannot reinstate a version of Release %s\n%s\nSee its state: %s",
 			rel.Name, why, wording.PluginCommand(rel, "status"))
 	}
-	earlierUndoFailed := rel.Status.RolledBack.AskedBy != "" && rel.Status.Candidate.Halted != nil
-	if !earlierUndoFailed {
+	earlierReinstatementFailed := rel.Status.RolledBack.AskedBy != "" && rel.Status.Candidate.Halted != nil
+	if !earlierReinstatementFailed {
 		return nil
 	}
 
@@ -137,7 +137,7 @@ func noRollbackTargetError(rel *v1alpha2.Release, now time.Time) error {
 		rel.Name, ErrRolledBack, versions.Active, advice)
 	lastSwitchWasRollback := len(status.History) > 0 && status.History[0].Reason == v1alpha2.SwitchRollback
 	switch {
-	case status.WhyNoUndo(now) == "":
+	case status.WhyNotReinstatable(now) == "":
 		return fmt.Errorf("%w\nOnly if the rollback of %s was a mistake: %s",
 			rolledBack, versions.RolledBack, wording.PluginCommand(rel, "reinstate"))
 	case status.RolledBack != nil || lastSwitchWasRollback:

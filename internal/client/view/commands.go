@@ -62,7 +62,7 @@ func (w *World) describeCommand(verb string) (purpose string, flags []string) {
 		return "", nil
 	case verb == "explain" && w.Person != nil:
 		return "", nil // This is its output.
-	case verb == "reinstate" && status.WhyNoUndo(w.Now) != "":
+	case verb == "reinstate" && status.WhyNotReinstatable(w.Now) != "":
 		return "", nil
 	case verb == "approve" && !w.HasTerminal:
 		return "approve exactly this candidate", []string{"--digest", digest}
@@ -114,7 +114,7 @@ func (y *You) mayRun(verb string) bool {
 	case "end-observation":
 		return y.MayEndObservation
 	case "reinstate":
-		return y.MayUndo
+		return y.MayReinstate
 	}
 	return !y.ReadOnly
 }

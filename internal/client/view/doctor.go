@@ -119,7 +119,7 @@ func CheckupOf(g *Gate) (c Checkup) {
 	c.checkSelfTest(g)
 	c.checkNamespaceLabel(g)
 	c.checkPodSecurity(g)
-	c.checkOtherWorkloads(g.Others)
+	c.checkUnmanagedWorkloads(g.Others)
 	for _, compared := range g.Endpoints {
 		c.checkEndpoints(g.Namespace, compared)
 	}

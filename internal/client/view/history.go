@@ -28,7 +28,7 @@ func HistoryOf(w *World) History {
 		Name:      w.Release.Name,
 		Namespace: w.Release.Namespace,
 		Switches:  w.status().History,
-		Notes:     slices.Concat(unprocessedSpecNotes(&w.Release), w.Unread, w.undoNotes()),
+		Notes:     slices.Concat(unprocessedSpecNotes(&w.Release), w.Unread, w.reinstateNotes()),
 	}
 }
 
@@ -70,7 +70,7 @@ func (h History) Describe(e v1alpha2.HistoryEntry) string {
 		return "Promoted " + version
 	case v1alpha2.SwitchBreakGlass:
 		return "Promoted " + version + " in an emergency"
-	case v1alpha2.SwitchUndo:
+	case v1alpha2.SwitchReinstate:
 		return "Reinstated " + version
 	case v1alpha2.SwitchRollback:
 		return "Rolled back to " + version
@@ -103,7 +103,7 @@ func Details(e v1alpha2.HistoryEntry) string {
 		review := cmp.Or(formatUnlessEmpty(e.BreakGlass.ReviewedBy, "reviewed by %s"), "not reviewed yet")
 		by := v1alpha2.JoinRequesters(e.BreakGlass.By, e.BreakGlass.SecondBy)
 		return fmt.Sprintf("break-glass by %s (%q: %q), %s", by, e.BreakGlass.Ticket, e.BreakGlass.Reason, review)
-	case e.Reason == v1alpha2.SwitchUndo:
+	case e.Reason == v1alpha2.SwitchReinstate:
 		return "reinstated by " + e.AskedBy
 	case e.Reason == v1alpha2.SwitchRestore && e.AskedBy != "":
 		return "restored from a backup by " + e.AskedBy

@@ -170,7 +170,7 @@ func ReportOf(w *World) Report {
 		Ahead:       w.Ahead(),
 		Steps:       w.stepStates(),
 		Provenance:  w.candidateProvenance(),
-		Notes:       slices.Concat(unprocessedSpecNotes(rel), w.Unread, status.Warnings, w.rollbackNotes(), w.undoNotes()),
+		Notes:       slices.Concat(unprocessedSpecNotes(rel), w.Unread, status.Warnings, w.rollbackNotes(), w.reinstateNotes()),
 		now:         w.Now,
 	}
 	r.Because, _ = mainReason(rel)
@@ -335,25 +335,25 @@ func (w *World) describeObservation() string {
 	return fmt.Sprintf("The observation ends at about %s, if %s stays healthy", wording.Clock(end, w.Now), version)
 }
 
-// isUndoingRollback reports whether the operator works on a request to undo the last rollback.
-func isUndoingRollback(status *v1alpha2.ReleaseStatus) bool {
+// isReinstating reports whether the operator works on a request to undo the last rollback.
+func isReinstating(status *v1alpha2.ReleaseStatus) bool {
 	isRequested := status.RolledBack != nil && status.RolledBack.AskedBy != ""
 	return isRequested && status.Candidate != nil && status.Candidate.Halted == nil
 }
 
-// undoNotes says whether people can undo the last rollback.
-func (w *World) undoNotes() []string {
+// reinstateNotes says whether people can undo the last rollback.
+func (w *World) reinstateNotes() []string {
 	status := w.status()
 	rolledBack := status.RolledBack
-	if isUndoingRollback(status) {
+	if isReinstating(status) {
 		return []string{rolledBack.AskedBy + " requested to reinstate the rolled-back version. The operator has not finished that yet"}
 	}
-	if !rolledBack.Undoable(w.Now) {
+	if !rolledBack.MayBeReinstated(w.Now) {
 		return nil
 	}
 	note := fmt.Sprintf("Until %s, an approver can reinstate %s without new votes.",
 		formatTime(rolledBack.ReinstateDeadline.Time), summary.VersionsOf(status).RolledBack)
-	if status.WhyNoUndo(w.Now) != "" {
+	if status.WhyNotReinstatable(w.Now) != "" {
 		note += " They have to apply that revision again first."
 	}
 	return []string{note}

@@ -49,7 +49,7 @@ func (w *World) stepStates() (all []StepState) {
 // stepsAhead returns the names of the steps that have yet to start for the candidate.
 func (w *World) stepsAhead() (names []string) {
 	status := w.status()
-	if status.Candidate == nil || isUndoingRollback(status) {
+	if status.Candidate == nil || isReinstating(status) {
 		return nil
 	}
 	for _, step := range w.candidateSpec().Steps() {
@@ -73,7 +73,7 @@ func (w *World) Unstarted() bool {
 func (w *World) Ahead() (says []string) {
 	status := w.status()
 	candidate := status.Candidate
-	if candidate == nil || candidate.Halted != nil || isUndoingRollback(status) || status.Switch.InFlight() {
+	if candidate == nil || candidate.Halted != nil || isReinstating(status) || status.Switch.InFlight() {
 		return nil
 	}
 	if names := w.stepsAhead(); len(names) > 0 {

@@ -239,7 +239,7 @@ func TestUndoIsShown(t *testing.T) {
 	}
 	st.RolledBack.AskedBy = "erin"
 	contains(t, ReportOf(w).Text(Style{}), "erin requested to reinstate")
-	st.History = []v1alpha2.HistoryEntry{{Reason: v1alpha2.SwitchUndo, AskedBy: "erin"}}
+	st.History = []v1alpha2.HistoryEntry{{Reason: v1alpha2.SwitchReinstate, AskedBy: "erin"}}
 	contains(t, HistoryOf(w).Text(Style{}), "reinstated by erin")
 }
 

@@ -43,7 +43,7 @@ type You struct {
 	// MayRollBack and the next three fields are true if that request is possible now, and the user can make it.
 	MayRollBack       bool `json:"mayRollBack,omitempty"`
 	MayEndObservation bool `json:"mayEndObservation,omitempty"`
-	MayUndo           bool `json:"mayUndo,omitempty"`
+	MayReinstate      bool `json:"mayReinstate,omitempty"`
 	MayRetry          bool `json:"mayRetry,omitempty"`
 	// Own is the vote of the user on this candidate, or nil.
 	Own *Vote `json:"own,omitempty"`
@@ -100,8 +100,8 @@ func (w *World) offerRequests(you *You, policies []approval.Policy) {
 		why := approval.WhyObservationCannotEnd(policies, status.Active, w.Now, w.Person.User, w.Person.Groups, w.Person.Permitted...)
 		you.MayEndObservation = why.Reason == ""
 	}
-	if status.WhyNoUndo(w.Now) == "" && !isUndoingRollback(status) && w.Person.LoginProblem(w.Logins, w.People) == "" {
-		you.MayUndo = approval.WhyNoUndo(policies, status, w.Person.User, w.Person.Groups, w.Person.Permitted...).Reason == ""
+	if status.WhyNotReinstatable(w.Now) == "" && !isReinstating(status) && w.Person.LoginProblem(w.Logins, w.People) == "" {
+		you.MayReinstate = approval.WhyNotReinstatable(policies, status, w.Person.User, w.Person.Groups, w.Person.Permitted...).Reason == ""
 	}
 }
 

@@ -42,8 +42,8 @@ const (
 const (
 	// WarningLasts is how long the webhook does not repeat a warning for the further objects of an apply.
 	WarningLasts = 2 * pause
-	// otherWorkloadsPoll leaves 20 seconds for the read, so that approvers never see a list that is a minute old.
-	otherWorkloadsPoll = 8 * pause
+	// unmanagedWorkloadsPoll leaves 20 seconds for the read, so that approvers never see a list that is a minute old.
+	unmanagedWorkloadsPoll = 8 * pause
 )
 
 // ExpectsMoreWrites reports whether more writes of the same apply can follow a new candidate. They can if the revision consists of more
@@ -82,9 +82,9 @@ func RollbackSettlesAt(cand *v1alpha2.CandidateStatus) time.Time {
 // WorkloadSettlesAt returns until when a new Deployment or CronJob starts no Pod, because a Release of the same apply may name it.
 func WorkloadSettlesAt(creation time.Time) time.Time { return creation.Add(firstPodsDelay) }
 
-// OtherWorkloadsAreDueAt returns when the operator has to look at the objects that belong to no Release again. It looks when an apply
+// UnmanagedWorkloadsAreDueAt returns when the operator has to look at the objects that belong to no Release again. It looks when an apply
 // begins, when it is over, and less often afterward. cand is nil if the status does not have the candidate yet.
-func OtherWorkloadsAreDueAt(cand *v1alpha2.CandidateStatus, lastRead time.Time) time.Time {
+func UnmanagedWorkloadsAreDueAt(cand *v1alpha2.CandidateStatus, lastRead time.Time) time.Time {
 	if cand == nil || lastRead.Before(cand.StartTime.Add(-time.Second)) {
 		return lastRead.Add(pause)
 	}
@@ -92,7 +92,7 @@ func OtherWorkloadsAreDueAt(cand *v1alpha2.CandidateStatus, lastRead time.Time) 
 		// All Releases of a namespace share the list, so it is not repeated for each of them.
 		return slices.MaxFunc([]time.Time{endOfApply, lastRead.Add(pause)}, time.Time.Compare)
 	}
-	return lastRead.Add(otherWorkloadsPoll)
+	return lastRead.Add(unmanagedWorkloadsPoll)
 }
 
 // PruningSettlesAt returns until when a tool can still delete the objects that a Release has stopped using.

@@ -53,14 +53,14 @@ func TestTimersKeepTheirPromises(t *testing.T) {
 
 	// A time in the API can be a second early.
 	afterPause := noon.Add(pause + time.Second)
-	if !WorkloadSettlesAt(noon).After(afterPause) || OtherWorkloadsAreDueAt(candidate, afterPause).Sub(afterPause) != pause {
+	if !WorkloadSettlesAt(noon).After(afterPause) || UnmanagedWorkloadsAreDueAt(candidate, afterPause).Sub(afterPause) != pause {
 		t.Errorf("a pause of %s outlasts a timer", pause)
 	}
 	later := noon.Add(time.Hour)
-	if wait := OtherWorkloadsAreDueAt(candidate, later).Sub(later); wait <= pause || wait > 45*time.Second {
+	if wait := UnmanagedWorkloadsAreDueAt(candidate, later).Sub(later); wait <= pause || wait > 45*time.Second {
 		t.Errorf("after the apply, the operator lists the other objects every %s", wait)
 	}
-	if wait := OtherWorkloadsAreDueAt(nil, later).Sub(later); wait != pause {
+	if wait := UnmanagedWorkloadsAreDueAt(nil, later).Sub(later); wait != pause {
 		t.Errorf("a new candidate gets a list that is %s old", wait)
 	}
 }

@@ -132,8 +132,8 @@ func Advance(in *world.World, faults []*effect.Wait, services traffic.State, act
 	// 2. What do people request? Each request names a revision, so these calls follow the selection.
 	c.abortIfRequested()
 	c.retryIfRequested()
-	c.forbidUndoIfVetoed()
-	c.undoRollbackIfRequested()
+	c.forbidReinstatementIfVetoed()
+	c.reinstateIfRequested()
 
 	// 3. Which code does the candidate run, and who wrote it? Each call needs the result of the call before it. The images
 	// select the attestations, the attestations name authors, and the rejection of an author is a veto.

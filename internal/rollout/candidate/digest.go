@@ -66,7 +66,7 @@ func (c *State) mayComputeDigest(environment world.Environment) bool {
 		return false
 	case c.WaitsForRestOfApply():
 		return false
-	case c.IsUndoingRollback(): // It keeps the digest that people have approved.
+	case c.IsReinstating(): // It keeps the digest that people have approved.
 		return false
 	case c.awaitsPins() || c.containerWithLostDigest(environment) != "":
 		return false

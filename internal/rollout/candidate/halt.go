@@ -109,7 +109,7 @@ func (c *State) haltRolledBackRevision(failed *v1alpha2.ActiveStatus, why string
 	}
 	authors.Of(c.Status).WithRolledBack(failed).StoreIn(c.Status)
 	advice := adviceAfterRollback
-	if c.RolledBack.Undoable(c.in.Now) {
+	if c.RolledBack.MayBeReinstated(c.in.Now) {
 		advice += ". If the rollback was a mistake, an approver can reinstate the version within 24 hours: " +
 			c.in.PluginCommand("reinstate")
 	}

@@ -136,7 +136,7 @@ func (c *State) keepImagesOfRollbackTarget() {
 //
 //guard:i1
 func (c *State) pinAttestedImages() {
-	if !c.matchesSpec() || c.Status.Halted != nil || c.IsUndoingRollback() {
+	if !c.matchesSpec() || c.Status.Halted != nil || c.IsReinstating() {
 		return
 	}
 	if c.traffic.IsSwitching() || c.in.Attestations.Unread > 0 || c.imagesOfRollbackTarget() != nil {

@@ -71,7 +71,7 @@ func (c *State) chooseSize(environment world.Environment) {
 	runsAsPrevious := previous != nil && previous.Color == cand.Color && IsDeployed(cand, environment)
 	hasPreviews := c.startsAsPreview()
 	// People usually set previewReplicas only when they see that the candidate has no room, so it applies to that candidate.
-	mayShrink := hasPreviews && !cand.KeepsFullSize && !c.IsUndoingRollback()
+	mayShrink := hasPreviews && !cand.KeepsFullSize && !c.IsReinstating()
 	switch {
 	case cand.Size == v1alpha2.FullSize && !mayShrink:
 	case c.in.StartsAfterApproval():

@@ -25,7 +25,7 @@ func (c *State) WaitsForApprovalToStart() bool {
 // each policy, because the operator has to store its AuditRecord before its Pods start.
 //
 //guard:i22
-func (c *State) NeedsPermitToStart() bool { return c.in.StartsAfterApproval() || c.IsUndoingRollback() }
+func (c *State) NeedsPermitToStart() bool { return c.in.StartsAfterApproval() || c.IsReinstating() }
 
 // StopIfUnapproved stops a candidate for which the gate is closed, however it got its Pods. Stage serving scales them down, and stage
 // retention deletes the Jobs that the checks no longer list.

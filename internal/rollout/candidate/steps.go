@@ -166,7 +166,7 @@ func (c *State) OwnSteps() []v1alpha2.StepStatus {
 //
 //guard:i20
 func (c *State) nextStep() *v1alpha2.Step {
-	if c.IsUndoingRollback() {
+	if c.IsReinstating() {
 		return nil
 	}
 	return world.Find(c.in.Spec.Steps(), func(step *v1alpha2.Step) bool {

@@ -49,7 +49,7 @@ const (
 	EventRollbackStarted      = "RollbackStarted"
 	EventRolledBack           = "RolledBack"
 	EventPreviousUnhealthy    = "PreviousUnhealthy"
-	EventUndoStarted          = "UndoStarted"
+	EventReinstating          = "Reinstating"
 	EventBackupRestored       = "BackupRestored"
 	EventSelectorRepaired     = "SelectorRepaired"
 	EventAdoptedScaledDown    = "AdoptedScaledDown"
@@ -259,7 +259,7 @@ func EventExplanations() []Explanation {
 			Next: "Look at its Pods. If both revisions fail, look at what they depend on. " + seeDetails,
 		},
 		{
-			Reason: EventUndoStarted,
+			Reason: EventReinstating,
 			Means:  "A person reinstates a rolled-back version. The operator starts it again and tests it. It needs no new votes.",
 			Next:   nothingToDo,
 		},

@@ -24,7 +24,7 @@ import (
 //
 //guard:i22
 func (t *tracker) collectEvidence(reason v1alpha2.SwitchReason, breakGlassID string) (*record.Evidence, error) {
-	if reason == v1alpha2.SwitchUndo {
+	if reason == v1alpha2.SwitchReinstate {
 		return nil, nil
 	}
 	cand := t.after.Candidate

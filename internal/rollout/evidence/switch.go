@@ -175,7 +175,7 @@ func (t *tracker) startRecord(start *effect.VerifyGate) (r record.Record, err er
 	case start.BreakGlass != nil:
 		r.ID += "/" + start.BreakGlass.ID
 		r.BreakGlassID = start.BreakGlass.ID
-	case start.Reason == v1alpha2.SwitchUndo:
+	case start.Reason == v1alpha2.SwitchReinstate:
 		rolledBack := t.after.RolledBack
 		r.ID += "/" + rolledBack.AskedBy
 		r.By = []string{rolledBack.AskedBy}

@@ -136,7 +136,7 @@ func CountVotes(in *world.World, services traffic.State, active serving.State, c
 func (g *State) rejectedRevisions() (hashByDigest map[string]string) {
 	// An undo does not count as a promotion here, because an author could roll back and undo that to clear the list.
 	completed := g.traffic.CompletedSwitch
-	if completed != nil && completed.Reason.Promotes() && completed.Reason != v1alpha2.SwitchUndo {
+	if completed != nil && completed.Reason.Promotes() && completed.Reason != v1alpha2.SwitchReinstate {
 		return nil
 	}
 
@@ -252,9 +252,9 @@ func (g *State) judgeBreakGlass(cand *v1alpha2.CandidateStatus) {
 //guard:i1
 func (g *State) PromotionReason() v1alpha2.SwitchReason {
 	switch {
-	case g.candidate.IsUndoingRollback():
+	case g.candidate.IsReinstating():
 		if !g.candidate.MayBeVetoed() {
-			return v1alpha2.SwitchUndo
+			return v1alpha2.SwitchReinstate
 		}
 	case g.Verdict.Outcome == approval.Approved && !g.awaitsBreakGlassReview():
 		return v1alpha2.SwitchPromote
@@ -302,7 +302,7 @@ func (g *State) openUntil(reason v1alpha2.SwitchReason) time.Time {
 	switch {
 	case reason == v1alpha2.SwitchPromote:
 		return g.Verdict.ValidUntil
-	case reason == v1alpha2.SwitchUndo && rolledBack != nil && rolledBack.ReinstateDeadline != nil:
+	case reason == v1alpha2.SwitchReinstate && rolledBack != nil && rolledBack.ReinstateDeadline != nil:
 		return rolledBack.ReinstateDeadline.Time
 	case g.BreakGlass != nil:
 		return approval.BreakGlassExpiry(g.in.Policies, *g.BreakGlass)

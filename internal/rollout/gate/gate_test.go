@@ -116,7 +116,7 @@ func TestRejectedRevisions(t *testing.T) {
 		{"an approval", func(p *Case) { p.Votes[1].Decision = approval.Approve }, "map[d0:r0]"},
 		{"an unknown digest", func(p *Case) { p.Votes[1].Digest = "other" }, "map[d0:r0]"},
 		{"after a rollback", landed(v1alpha2.SwitchRollback), "map[d0:r0 d2:r2]"},
-		{"after the undoing of a rollback", landed(v1alpha2.SwitchUndo), "map[d0:r0 d2:r2]"},
+		{"after the undoing of a rollback", landed(v1alpha2.SwitchReinstate), "map[d0:r0 d2:r2]"},
 		{"after a promotion", landed(v1alpha2.SwitchPromote), "map[]"},
 	})
 }

@@ -62,7 +62,7 @@ func (g *State) askPreconditions() (metUntil map[string]time.Time) {
 func (g *State) candidateNeedsPreconditions() bool {
 	cand := g.candidate.Status
 	isCurrent := cand.RevisionHash == g.in.RevisionHash && g.in.StoredRevision(cand.Digest) != nil
-	return isCurrent && cand.Halted == nil && cand.VetoTime == nil && !g.candidate.IsUndoingRollback()
+	return isCurrent && cand.Halted == nil && cand.VetoTime == nil && !g.candidate.IsReinstating()
 }
 
 // An attestation can add a ticket to the same digest, and the platform team can edit the CheckTemplate. The version of the run covers

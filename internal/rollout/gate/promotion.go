@@ -54,7 +54,7 @@ func (g *State) candidateIsPrepared() bool {
 	if !digestIsCurrent || !candidate.IsDeployed(cand, g.in.NewestEnvironment(cand.Color)) {
 		return false
 	}
-	return !g.candidate.UndoesWithOtherPorts()
+	return !g.candidate.ReinstatesWithOtherPorts()
 }
 
 // awaitsAttestations reports whether approvals have to wait, because an unread attestation could name a voter as an author.
@@ -67,7 +67,7 @@ func (g *State) awaitsAttestations() bool { return g.in.Attestations.Unread > 0 
 //guard:i1
 func (g *State) bypassesVotes() bool {
 	reason := g.PromotionReason()
-	return reason == v1alpha2.SwitchBreakGlass || reason == v1alpha2.SwitchUndo
+	return reason == v1alpha2.SwitchBreakGlass || reason == v1alpha2.SwitchReinstate
 }
 
 // awaitsAuditRecords reports whether the operator cannot store the AuditRecord of a promotion now. The earlier records of the
@@ -116,7 +116,7 @@ func (g *State) newPromotion() *effect.SwitchRequest {
 	g.addRoutes(&target)
 
 	request := &effect.SwitchRequest{Reason: g.PromotionReason(), NewPods: true, BreakGlass: g.BreakGlass, To: target}
-	if request.Reason == v1alpha2.SwitchUndo {
+	if request.Reason == v1alpha2.SwitchReinstate {
 		// An undo relies on the promotion that was rolled back.
 		rolledBack := g.candidate.RolledBack
 		request.AskedBy = rolledBack.AskedBy

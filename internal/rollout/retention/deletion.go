@@ -53,29 +53,8 @@ func (u *State) cleanUp() {
 		return
 	}
 
-	// 1. Wait until only one color gets traffic, no step runs, and the ReleaseIndex has the pending reviews.
-	if u.serving.Active != nil && u.traffic.IsOverlapping() { // the Services must not keep selecting both colors
-		u.SwitchRequest = &effect.SwitchRequest{
-			Reason:  v1alpha2.SwitchEndOverlap,
-			To:      u.serving.Active.RevisionStatus,
-			Message: "Somebody deleted the Release",
-		}
-		return
-	}
-	if until := u.traffic.DrainedTime(); !u.in.HasPassed(until) {
-		u.out.WakeBy(until)
-		return
-	}
-	if u.candidate.UnfinishedStep("") != nil { // it needs its copies of ConfigMaps and Secrets
-		u.deleteJobs()
-		return
-	}
-	if until := u.endOfUninstall(); !u.in.HasPassed(until) {
-		u.out.WakeBy(until)
-		return
-	}
-	if u.awaitsCopyOfReviews() {
-		u.out.WakeBy(u.in.Now.Add(world.PollInterval))
+	// 1. Let the work in progress finish.
+	if u.awaitsWorkInProgress() {
 		return
 	}
 
@@ -124,6 +103,36 @@ func (u *State) cleanUp() {
 	if !waitsForPods && !u.awaitsVerification(staying) {
 		u.out.Do(effect.RemoveFinalizer{})
 	}
+}
+
+// awaitsWorkInProgress reports whether two colors still get traffic, a pre-promotion Job runs, an uninstallation can continue, or the
+// ReleaseIndex lacks the pending reviews. It also requests what ends that wait.
+func (u *State) awaitsWorkInProgress() bool {
+	if u.serving.Active != nil && u.traffic.IsOverlapping() { // the Services must not keep selecting both colors
+		u.SwitchRequest = &effect.SwitchRequest{
+			Reason:  v1alpha2.SwitchEndOverlap,
+			To:      u.serving.Active.RevisionStatus,
+			Message: "Somebody deleted the Release",
+		}
+		return true
+	}
+	if until := u.traffic.DrainedTime(); !u.in.HasPassed(until) {
+		u.out.WakeBy(until)
+		return true
+	}
+	if u.candidate.UnfinishedStep("") != nil { // it needs its copies of ConfigMaps and Secrets
+		u.deleteJobs()
+		return true
+	}
+	if until := u.endOfUninstall(); !u.in.HasPassed(until) {
+		u.out.WakeBy(until)
+		return true
+	}
+	if u.awaitsCopyOfReviews() {
+		u.out.WakeBy(u.in.Now.Add(world.PollInterval))
+		return true
+	}
+	return false
 }
 
 // Flux deletes a Release before the other objects, and leaves the marked Services. Only the rest of its writes shows whether it
@@ -362,8 +371,8 @@ func (u *State) ownersAfterDeletion(instance *world.Instance) (owners []effect.R
 	isPromoted := u.isPromoted(instance)
 	active := u.serving.Active
 	for _, svc := range slices.Concat(u.in.Services, u.in.OrphanedServices) {
-		selectsOtherWorkload := svc.Workload != "" && svc.Workload != instance.Slot.Workload && !isPromoted
-		reachesColor := instance.Slot.Color != "" && u.in.ServiceReaches(&svc, instance.Slot.Color) && !selectsOtherWorkload
+		selectsUnmanagedWorkload := svc.Workload != "" && svc.Workload != instance.Slot.Workload && !isPromoted
+		reachesColor := instance.Slot.Color != "" && u.in.ServiceReaches(&svc, instance.Slot.Color) && !selectsUnmanagedWorkload
 		isOfApplication := u.isRouted(svc) || active.Routes(svc.Name) || (active != nil && svc.Color == active.Color)
 		hasJustSwitched := svc.Slot() == instance.Slot && svc.Epoch > cmp.Or(active, &v1alpha2.ActiveStatus{}).Epoch
 		isNeeded := isOfApplication || reachesColor

@@ -113,7 +113,7 @@ func Plan(in *world.World, services traffic.State, active serving.State, cand ca
 	for _, autoscaler := range u.in.Autoscalers {
 		u.warnOfAutoscaler(autoscaler)
 	}
-	u.listOtherWorkloads()
+	u.listUnmanagedWorkloads()
 	u.warnOfWhatRollbackLeaves()
 	return u
 }

@@ -184,18 +184,18 @@ func TestServicesThatKeepAColorRunning(t *testing.T) {
 	})
 }
 
-func TestAnIncompleteListOfOtherWorkloadsGetsAWarning(t *testing.T) {
+func TestAnIncompleteListOfUnmanagedWorkloadsGetsAWarning(t *testing.T) {
 	for name, tc := range map[string]struct {
 		application world.Application
 		wantWarning bool
 	}{
-		"all fit":                 {world.Application{ReadTime: time.Unix(1, 0), Workloads: make([]world.OtherWorkload, maxOtherWorkloads)}, false},
-		"too many for the status": {world.Application{ReadTime: time.Unix(1, 0), Workloads: make([]world.OtherWorkload, maxOtherWorkloads+1)}, true},
+		"all fit":                 {world.Application{ReadTime: time.Unix(1, 0), Workloads: make([]world.UnmanagedWorkload, maxUnmanagedWorkloads)}, false},
+		"too many for the status": {world.Application{ReadTime: time.Unix(1, 0), Workloads: make([]world.UnmanagedWorkload, maxUnmanagedWorkloads+1)}, true},
 		"too many to read":        {world.Application{ReadTime: time.Unix(1, 0), UnreadKinds: []string{"Ingress"}}, true},
 	} {
 		in := &world.World{Inputs: world.Inputs{Application: tc.application}}
 		u := State{in: in, out: effect.NewOutput(in)}
-		u.listOtherWorkloads()
+		u.listUnmanagedWorkloads()
 		if hasWarning := u.out.FirstWait(effect.Warning) != nil; hasWarning != tc.wantWarning {
 			t.Errorf("%s: the warning is %v", name, u.out.FirstWait(effect.Warning))
 		}
@@ -203,10 +203,10 @@ func TestAnIncompleteListOfOtherWorkloadsGetsAWarning(t *testing.T) {
 }
 
 func TestALateListCountsForItsPromotion(t *testing.T) {
-	application := world.Application{ReadTime: time.Unix(1, 0), IsLate: true, Workloads: []world.OtherWorkload{{Kind: "Role", Hash: "a"}}}
+	application := world.Application{ReadTime: time.Unix(1, 0), IsLate: true, Workloads: []world.UnmanagedWorkload{{Kind: "Role", Hash: "a"}}}
 	in := &world.World{Inputs: world.Inputs{Application: application}}
 	u := State{in: in, out: effect.NewOutput(in)}
-	u.listOtherWorkloads()
+	u.listUnmanagedWorkloads()
 	if len(u.unmanagedWorkloads) != 1 || u.unmanagedWorkloads[0].PromotedHash != "a" {
 		t.Errorf("the status has %+v", u.unmanagedWorkloads)
 	}

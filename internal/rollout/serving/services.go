@@ -36,7 +36,7 @@ func (s *State) forgetDeletedServices() {
 		if s.in.HasLostItsBackend(active, svc) { // Stage traffic then gives it its own selector, unless it prunes the Service.
 			s.out.WakeBy(s.in.Now.Add(world.FastPollInterval)) // no watch reports the Pods of other workloads
 			isUnneeded := s.in.MayPrune(active, svc) && len(svc.Marks.Added) == 0
-			return !s.isSwitching() && (isUnneeded || svc.OtherWorkload != "")
+			return !s.isSwitching() && (isUnneeded || svc.UnmanagedWorkload != "")
 		}
 		return !s.in.MayRoute(active, svc)
 	}

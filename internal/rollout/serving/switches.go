@@ -47,7 +47,7 @@ func (s *State) followPromotion(sw *v1alpha2.SwitchStatus) {
 		RevisionStatus: sw.To,
 		Epoch:          sw.Epoch,
 		StartTime:      s.in.Timestamp(),
-		Restored:       sw.Reason == v1alpha2.SwitchUndo,
+		Restored:       sw.Reason == v1alpha2.SwitchReinstate,
 		Health:         record,
 	}
 	if s.Previous != nil {

@@ -32,8 +32,8 @@ func (r *report) approvedCondition() condition {
 			"Nobody can vote, because the candidate is from an earlier spec. The operator has not prepared the current one yet")
 	case r.waitsForSelfTest():
 		return conditionFalse(r.selfTestReason(), r.selfTestMessage())
-	case r.gate.PromotionReason() == v1alpha2.SwitchUndo:
-		return conditionTrue(v1alpha2.ReasonRollbackUndone,
+	case r.gate.PromotionReason() == v1alpha2.SwitchReinstate:
+		return conditionTrue(v1alpha2.ReasonReinstated,
 			r.status.RolledBack.AskedBy+" reinstates this revision, which people have approved before")
 	case r.gate.PromotionReason() == v1alpha2.SwitchBreakGlass:
 		request := r.gate.BreakGlass

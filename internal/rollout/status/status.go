@@ -179,7 +179,6 @@ func (r *report) firstFault() *effect.Wait {
 
 // currentPhase returns the first phase that applies. The traffic and the active revision come before the candidate.
 func (r *report) currentPhase() v1alpha2.Phase {
-	cand := r.status.Candidate
 	switch {
 	case r.in.IsDeleting():
 		return v1alpha2.PhaseDeleting
@@ -189,36 +188,43 @@ func (r *report) currentPhase() v1alpha2.Phase {
 		return v1alpha2.PhasePromoting
 	case r.serving.RedeployingPrevious || r.candidate.RequestsRollback():
 		return v1alpha2.PhasePreparing
-	case r.serving.IsObserving() && (cand == nil || r.serving.KeepsPrevious()):
+	case r.serving.IsObserving() && (r.status.Candidate == nil || r.serving.KeepsPrevious()):
 		return v1alpha2.PhaseObserving
-	case cand != nil && cand.Halted != nil:
-		return cand.Halted.Phase()
-	case cand != nil && r.gate.Verdict.Outcome == approval.Rejected:
-		return v1alpha2.PhaseRejected
-	case cand != nil && r.in.Spec.Written.Paused:
-		return v1alpha2.PhasePaused
-	case cand == nil && r.isUnavailable():
+	case r.status.Candidate != nil:
+		return r.phaseOfCandidate(r.status.Candidate)
+	case r.isUnavailable():
 		return v1alpha2.PhaseUnavailable
-	case cand == nil && r.status.Active != nil:
+	case r.status.Active != nil:
 		return v1alpha2.PhaseStable
+	}
+	return v1alpha2.PhasePreparing
+}
+
+func (r *report) phaseOfCandidate(cand *v1alpha2.CandidateStatus) v1alpha2.Phase {
+	switch {
+	case cand.Halted != nil:
+		return cand.Halted.Phase()
+	case r.gate.Verdict.Outcome == approval.Rejected:
+		return v1alpha2.PhaseRejected
+	case r.in.Spec.Written.Paused:
+		return v1alpha2.PhasePaused
 	case r.candidate.GateIsOpenForStep || r.candidate.StepRuns():
 		return v1alpha2.PhaseRunningJobs
 	case r.candidate.IsRunningSteps():
 		return v1alpha2.PhaseAwaitingApproval // the gate has closed between two steps
 	case r.candidate.WaitsForApprovalToStart() && cand.Digest != "" && !r.gate.MayStart() && r.firstBlocker() == nil:
 		return v1alpha2.PhaseAwaitingApproval
-	case !r.candidateHasItsPods():
+	case !r.hasItsPods(cand):
 		return v1alpha2.PhasePreparing
-	case cand.TestTime == nil || r.candidate.Output().FirstWait(effect.Alarm) != nil || r.candidate.IsUndoingRollback():
+	case cand.TestTime == nil || r.candidate.Output().FirstWait(effect.Alarm) != nil || r.candidate.IsReinstating():
 		return v1alpha2.PhaseTesting
 	}
 	return v1alpha2.PhaseAwaitingApproval
 }
 
-// candidateHasItsPods reports whether there is a candidate whose color has all its Pods, and no Pod of an earlier revision.
-func (r *report) candidateHasItsPods() bool {
-	cand := r.status.Candidate
-	if cand == nil || cand.Digest == "" || r.candidate.WaitsForApprovalToStart() {
+// hasItsPods reports whether the candidate's color has all its Pods, and no Pod of an earlier revision.
+func (r *report) hasItsPods(cand *v1alpha2.CandidateStatus) bool {
+	if cand.Digest == "" || r.candidate.WaitsForApprovalToStart() {
 		return false
 	}
 	environment := r.in.NewestEnvironment(cand.Color)

@@ -56,7 +56,7 @@ func (t *State) newHistoryEntry(sw *v1alpha2.SwitchStatus) v1alpha2.HistoryEntry
 	if sw.Reason.Promotes() {
 		entry.Approvers = sw.To.Approvers
 		entry.Authors = text.Clip(wording.Few(slices.Concat(sw.To.Authors, sw.To.CodeAuthors), 4), 256)
-		if cand := t.in.Release.Status.Candidate; cand != nil && cand.Digest == sw.To.Digest && sw.Reason != v1alpha2.SwitchUndo {
+		if cand := t.in.Release.Status.Candidate; cand != nil && cand.Digest == sw.To.Digest && sw.Reason != v1alpha2.SwitchReinstate {
 			entry.Cause = text.Clip(cmp.Or(cand.Cause, latestTitle(cand.Provenance)), 256)
 			entry.ApplyTime = cand.StartTime.DeepCopy()
 		}

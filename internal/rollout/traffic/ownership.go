@@ -246,9 +246,9 @@ func (t *State) OwnsServices() bool {
 
 // selectorAdvice says how to keep a selector from matching the candidate.
 func (t *State) selectorAdvice(svc *world.Service) string {
-	if svc.OtherWorkload != "" {
+	if svc.UnmanagedWorkload != "" {
 		return fmt.Sprintf("It also selects %s, which would lose its traffic. "+
-			"Give the Service a selector that matches only one of them, or remove it from spec.services", svc.OtherWorkload)
+			"Give the Service a selector that matches only one of them, or remove it from spec.services", svc.UnmanagedWorkload)
 	}
 	if t.in.MatchesCandidate(svc.Selector, nil) {
 		return fmt.Sprintf("Remove the labels of the operator from the selector, and use labels of the current Pods: "+

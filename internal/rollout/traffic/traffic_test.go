@@ -90,7 +90,7 @@ func TestTakingOwnership(t *testing.T) {
 		{"it also selects these Pods, but has no endpoints yet", All(selectsApp("shop"), NoActive, WithCandidate, GreenForeign, func(p *Case) {
 			p.Green.Template.Labels["app"] = "shop"
 		}), "block SelectorConflict, wake 30s"},
-		{"it would select the candidate and has other endpoints", All(selectsApp("shop"), func(p *Case) { p.Services[0].Endpoints.Other, p.Services[0].OtherWorkload = 1, "deployment/spot" }),
+		{"it would select the candidate and has other endpoints", All(selectsApp("shop"), func(p *Case) { p.Services[0].Endpoints.Other, p.Services[0].UnmanagedWorkload = 1, "deployment/spot" }),
 			"block SelectorConflict, wake 30s"},
 		{"the adopted selector would select the candidate", All(Adopting, func(p *Case) {
 			p.Release.Spec.Template.Labels, p.Services[0].Endpoints = p.Services[0].Selector, world.Endpoints{}

@@ -81,8 +81,8 @@ func (w *World) hookSources() (sources []v1alpha2.Source) {
 	return sources
 }
 
-// OtherWorkload is a Deployment, StatefulSet, DaemonSet or CronJob that belongs to no Release, or an object of package rulekinds.
-type OtherWorkload struct {
+// UnmanagedWorkload is a Deployment, StatefulSet, DaemonSet or CronJob that belongs to no Release, or an object of package rulekinds.
+type UnmanagedWorkload struct {
 	Kind, Name string
 	// Application is the Helm release or GitOps application of the workload, such as shop. It is empty if the workload has no mark.
 	Application string
@@ -96,7 +96,7 @@ type Application struct {
 	// Name is the Helm release or GitOps application, such as shop. It comes from the Release, or else from the objects in its jobRefs.
 	Name string
 	// Workloads are the other workloads with this application. If Name is empty, they are those without one.
-	Workloads []OtherWorkload
+	Workloads []UnmanagedWorkload
 	// ReadTime is when the operator has looked for them, or zero. It does so only while approvers may need them.
 	ReadTime time.Time
 	// IsBeingRead is true while the operator reads a newer list.

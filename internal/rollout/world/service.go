@@ -56,9 +56,9 @@ type Service struct {
 	// HasUnlabeledSlices is true until Kubernetes has copied the label of the Release to all its EndpointSlices.
 	// People can still write the others.
 	HasUnlabeledSlices bool
-	// OtherWorkload names a workload outside the colors whose Pods it selects. The operator looks for one only for a new Service,
+	// UnmanagedWorkload names a workload outside the colors whose Pods it selects. The operator looks for one only for a new Service,
 	// and for a Service that has lost its backend.
-	OtherWorkload string
+	UnmanagedWorkload string
 	// HasDirectLoadBalancer is true if an annotation shows that its load balancer sends traffic to the addresses of Pods.
 	HasDirectLoadBalancer bool
 	// Headless is true when it has no cluster IP.
@@ -267,7 +267,7 @@ func (w *World) approvedService(active *v1alpha2.ActiveStatus, name string) *rev
 //
 //guard:i1
 func (w *World) JoinsActiveRevision(active *v1alpha2.ActiveStatus, svc *Service) bool {
-	hasOtherPods := svc.OtherWorkload != "" || svc.ForeignEndpoints != ""
+	hasOtherPods := svc.UnmanagedWorkload != "" || svc.ForeignEndpoints != ""
 	return w.IsNewService(active, svc) && !hasOtherPods && !w.WasApprovedWithOtherPorts(active, svc)
 }
 

@@ -21,7 +21,7 @@ import (
 	"github.com/countersign/countersign/internal/revision/configcopy"
 	"github.com/countersign/countersign/internal/revision/resolved"
 	"github.com/countersign/countersign/internal/text/textdiff"
-	"github.com/countersign/countersign/internal/workload/otherworkloads"
+	"github.com/countersign/countersign/internal/workload/unmanaged"
 )
 
 // World is the complete input of Decide. Its groups are embedded, so a stage writes in.Jobs and not in.Workloads.Jobs.
@@ -99,7 +99,7 @@ type Permission struct {
 	// Attestations are those of the namespace. They are read only if a policy requires some, and the spec is not active.
 	Attestations provenance.Attestations
 	// UnmanagedWorkloads says which Pods the policies refuse without a Release.
-	UnmanagedWorkloads otherworkloads.Rules
+	UnmanagedWorkloads unmanaged.Rules
 }
 
 // Workloads are the objects that run Pods, and the objects that these Pods depend on.

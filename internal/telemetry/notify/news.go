@@ -115,7 +115,7 @@ func breakGlassNews(status *v1alpha2.ReleaseStatus, review v1alpha2.PendingRevie
 //
 //guard:notify
 func switchNews(before, after *v1alpha2.ReleaseStatus, entry v1alpha2.HistoryEntry, now time.Time) []news {
-	isPromotion := entry.Reason == v1alpha2.SwitchPromote || entry.Reason == v1alpha2.SwitchUndo
+	isPromotion := entry.Reason == v1alpha2.SwitchPromote || entry.Reason == v1alpha2.SwitchReinstate
 	switch {
 	case isPromotion && candidateHas(before, entry.Digest):
 		n := newsOfCandidate(before, "Promotion", "Released", "See the release", "status")

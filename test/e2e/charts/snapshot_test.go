@@ -33,7 +33,7 @@ import (
 	"github.com/countersign/countersign/cmd/kubectl-countersign/scaffold"
 	"github.com/countersign/countersign/internal/revision/configcopy"
 	"github.com/countersign/countersign/internal/revision/placement"
-	"github.com/countersign/countersign/internal/workload/otherworkloads"
+	"github.com/countersign/countersign/internal/workload/unmanaged"
 	"github.com/countersign/countersign/test/framework"
 )
 
@@ -163,7 +163,7 @@ func (s snapshot) workloadOf(object scaffold.Object) string {
 	if !isPod {
 		return idOf(object)
 	}
-	return kindsOfOwners.Replace(otherworkloads.Name(pod))
+	return kindsOfOwners.Replace(unmanaged.Name(pod))
 }
 
 var kindsOfOwners = strings.NewReplacer(

@@ -122,7 +122,7 @@ func (s *sim) runParts() {
 	s.tidyUp()
 	s.changePorts()
 	s.syncFromGit()
-	s.requestUndo()
+	s.requestReinstatement()
 	s.requestEndOfObservation()
 	s.supersede()
 	s.addEndpoints()

@@ -16,10 +16,10 @@ import (
 	"github.com/countersign/countersign/internal/workload/rulekinds"
 )
 
-// maxOtherWorkloads is the limit of status.unmanagedWorkloads.
-const maxOtherWorkloads = 64
+// maxUnmanagedWorkloads is the limit of status.unmanagedWorkloads.
+const maxUnmanagedWorkloads = 64
 
-// listOtherWorkloads tells approvers what their chart or application runs beside the Release, and what has happened to it since
+// listUnmanagedWorkloads tells approvers what their chart or application runs beside the Release, and what has happened to it since
 // the last promotion. For example:
 //
 //	what happens                                   StatefulSet records
@@ -27,7 +27,7 @@ const maxOtherWorkloads = 64
 //	people promote it                              Unchanged
 //	an upgrade changes the web Pods and records    Changed
 //	people promote that                            Unchanged
-func (u *State) listOtherWorkloads() {
+func (u *State) listUnmanagedWorkloads() {
 	stored := u.unmanagedWorkloads
 	isHook := func(workload v1alpha2.UnmanagedWorkloadStatus) bool { return workload.Kind == string(v1alpha2.JobKind) }
 	workloads := slices.DeleteFunc(slices.Clone(stored), isHook)
@@ -56,8 +56,8 @@ func (u *State) listOtherWorkloads() {
 	}
 
 	all := slices.Concat(hooks, workloads)
-	if len(all) > maxOtherWorkloads {
-		all = append(all[:maxOtherWorkloads-1], v1alpha2.UnmanagedWorkloadStatus{Kind: "object", State: v1alpha2.WorkloadUnread})
+	if len(all) > maxUnmanagedWorkloads {
+		all = append(all[:maxUnmanagedWorkloads-1], v1alpha2.UnmanagedWorkloadStatus{Kind: "object", State: v1alpha2.WorkloadUnread})
 	}
 	u.unmanagedWorkloads = all
 	if slices.ContainsFunc(all, func(workload v1alpha2.UnmanagedWorkloadStatus) bool { return workload.State == v1alpha2.WorkloadUnread }) {
@@ -68,9 +68,9 @@ func (u *State) listOtherWorkloads() {
 	for _, job := range hooks {
 		switch use := u.in.Spec.Written.UseOfHook(job.Name); {
 		case job.State == v1alpha2.HookSkipped:
-			u.out.Warn("%s", summary.DescribeOtherWorkload(job)).Advise("Name it in the jobRef of a step, or turn it off")
+			u.out.Warn("%s", summary.DescribeUnmanagedWorkload(job)).Advise("Name it in the jobRef of a step, or turn it off")
 		case use != nil:
-			u.out.Warn("%s", summary.DescribeOtherWorkload(job)).
+			u.out.Warn("%s", summary.DescribeUnmanagedWorkload(job)).
 				Advise("The Release did not name it yet, or the webhook did not answer. That run does not count for %s", use)
 		}
 	}
@@ -109,7 +109,7 @@ func (u *State) compareWithLastPromotion(stored []v1alpha2.UnmanagedWorkloadStat
 	}
 
 	for _, old := range stored {
-		isFound := func(found world.OtherWorkload) bool { return old.Kind == found.Kind && old.Name == found.Name }
+		isFound := func(found world.UnmanagedWorkload) bool { return old.Kind == found.Kind && old.Name == found.Name }
 		switch {
 		case old.PromotedHash == "" || slices.ContainsFunc(u.in.Application.Workloads, isFound):
 		case slices.Contains(u.in.Application.UnreadKinds, old.Kind):
@@ -125,7 +125,7 @@ func (u *State) compareWithLastPromotion(stored []v1alpha2.UnmanagedWorkloadStat
 	}
 
 	if cand := u.candidate.Status; cand != nil {
-		u.out.WakeBy(apply.OtherWorkloadsAreDueAt(cand, u.in.Application.ReadTime))
+		u.out.WakeBy(apply.UnmanagedWorkloadsAreDueAt(cand, u.in.Application.ReadTime))
 	}
 	return workloads
 }

@@ -5,16 +5,16 @@ package v1alpha2
 
 import "time"
 
-// Undoable reports whether the time to undo the rollback is still running. It is false for nil.
-func (r *RolledBackStatus) Undoable(now time.Time) bool {
+// MayBeReinstated reports whether the time to undo the rollback is still running. It is false for nil.
+func (r *RolledBackStatus) MayBeReinstated(now time.Time) bool {
 	return r != nil && r.ReinstateDeadline != nil && now.Before(r.ReinstateDeadline.Time)
 }
 
-// WhyNoUndo says why people cannot request to undo the last rollback now, and what to do instead. It
+// WhyNotReinstatable says why people cannot request to undo the last rollback now, and what to do instead. It
 // is empty if they can.
 //
 //guard:i6
-func (s *ReleaseStatus) WhyNoUndo(now time.Time) string {
+func (s *ReleaseStatus) WhyNotReinstatable(now time.Time) string {
 	const applyAgain = " Apply the version with a changed annotation in its template, and get it approved."
 	switch rolledBack := s.RolledBack; {
 	case rolledBack == nil:
@@ -23,7 +23,7 @@ func (s *ReleaseStatus) WhyNoUndo(now time.Time) string {
 		return rolledBack.VetoedBy + " has vetoed that version." + applyAgain
 	case rolledBack.ReinstateDeadline == nil:
 		return "Only the first rollback of a promotion can be undone." + applyAgain
-	case !rolledBack.Undoable(now):
+	case !rolledBack.MayBeReinstated(now):
 		return "The time for it ended at " + rolledBack.ReinstateDeadline.UTC().Format(time.RFC3339) + "." + applyAgain
 	case s.Candidate == nil || s.Candidate.RevisionHash != rolledBack.RevisionHash:
 		return "The spec or its configuration has changed since then. First apply the revision that was rolled back."

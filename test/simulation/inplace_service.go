@@ -133,7 +133,7 @@ func (o *oracle) startsNewWorker(r record, content string) bool {
 		o.sim.violate("I21", "%s starts with %s, but %s", r.key, content, why)
 	}
 	hasRecord := func(reason v1alpha2.SwitchReason) bool { return o.archive.started[startID{digest, reason}] }
-	if !slices.ContainsFunc([]v1alpha2.SwitchReason{v1alpha2.SwitchPromote, v1alpha2.SwitchBreakGlass, v1alpha2.SwitchUndo}, hasRecord) {
+	if !slices.ContainsFunc([]v1alpha2.SwitchReason{v1alpha2.SwitchPromote, v1alpha2.SwitchBreakGlass, v1alpha2.SwitchReinstate}, hasRecord) {
 		o.sim.violate("I22", "%s starts before its promotion without a record", r.key)
 	}
 	o.startedEarly[r.key] = content

@@ -9,8 +9,8 @@ import (
 	"github.com/countersign/countersign/internal/workload/rulekinds"
 )
 
-// otherWorkloadPhrases complete a sentence that begins with the workload. Nobody needs a warning about the other states.
-var otherWorkloadPhrases = map[v1alpha2.OtherWorkloadState]string{
+// unmanagedWorkloadPhrases complete a sentence that begins with the workload. Nobody needs a warning about the other states.
+var unmanagedWorkloadPhrases = map[v1alpha2.UnmanagedWorkloadState]string{
 	v1alpha2.WorkloadChanged: "has changed since the last promotion, and does not wait for this approval",
 	v1alpha2.WorkloadAdded:   "is new since the last promotion, and does not wait for this approval",
 	v1alpha2.WorkloadRemoved: "was deleted since the last promotion, without an approval",
@@ -18,9 +18,9 @@ var otherWorkloadPhrases = map[v1alpha2.OtherWorkloadState]string{
 	v1alpha2.HookSkipped:     "is a hook that has not run, because a policy refuses its Pods and no step names it",
 }
 
-// DescribeOtherWorkload says what has happened to a workload outside the approval. It is empty if nothing has.
-func DescribeOtherWorkload(workload v1alpha2.UnmanagedWorkloadStatus) string {
-	phrase, isNews := otherWorkloadPhrases[workload.State]
+// DescribeUnmanagedWorkload says what has happened to a workload outside the approval. It is empty if nothing has.
+func DescribeUnmanagedWorkload(workload v1alpha2.UnmanagedWorkloadStatus) string {
+	phrase, isNews := unmanagedWorkloadPhrases[workload.State]
 	if !isNews {
 		return ""
 	}
@@ -30,13 +30,13 @@ func DescribeOtherWorkload(workload v1alpha2.UnmanagedWorkloadStatus) string {
 	return workload.Kind + " " + workload.Name + " " + phrase
 }
 
-func warnOfOtherWorkloads(workloads []v1alpha2.UnmanagedWorkloadStatus) (warnings []string) {
+func warnOfUnmanagedWorkloads(workloads []v1alpha2.UnmanagedWorkloadStatus) (warnings []string) {
 	var unreadKinds []string
 	for _, workload := range workloads {
 		if workload.State == v1alpha2.WorkloadUnread {
 			unreadKinds = append(unreadKinds, workload.Kind)
 		}
-		if warning := DescribeOtherWorkload(workload); warning != "" {
+		if warning := DescribeUnmanagedWorkload(workload); warning != "" {
 			warnings = append(warnings, warning)
 		}
 	}
@@ -47,8 +47,8 @@ func warnOfOtherWorkloads(workloads []v1alpha2.UnmanagedWorkloadStatus) (warning
 	return warnings
 }
 
-// describeOtherWorkloads names the objects with Pods, or is empty. Most charts have a route, so only its changes are worth a line.
-func describeOtherWorkloads(workloads []v1alpha2.UnmanagedWorkloadStatus) string {
+// describeUnmanagedWorkloads names the objects with Pods, or is empty. Most charts have a route, so only its changes are worth a line.
+func describeUnmanagedWorkloads(workloads []v1alpha2.UnmanagedWorkloadStatus) string {
 	var names []string
 	for _, workload := range workloads {
 		if workload.State == v1alpha2.WorkloadUnread || rulekinds.Has(workload.Kind) {

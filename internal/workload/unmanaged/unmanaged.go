@@ -1,18 +1,18 @@
 // Copyright The Countersign Authors.
 // SPDX-License-Identifier: Apache-2.0
 
-// Package otherworkloads finds the Pods of a namespace that belong to no Release, and for which no policy has an
+// Package unmanaged finds the Pods of a namespace that belong to no Release, and for which no policy has an
 // exception. These Pods run without an approval, unless a policy refuses them. The webhook warns about them, and
 // the daily inventory and kubectl countersign doctor list them:
 //
-//	rules := otherworkloads.RulesOf(policies, "shop")
+//	rules := unmanaged.RulesOf(policies, "shop")
 //	found := rules.List(releases, pods) // cronjob/backup, deployment/redis
 //
 // The admission policy no-unapproved-pods repeats the rules of Judge, so that the API server refuses such Pods
 // also while the webhook is down.
 //
 // The operator lists these Pods when it needs them. A watch would keep the Pods of all tenants in its memory.
-package otherworkloads
+package unmanaged
 
 import (
 	"cmp"

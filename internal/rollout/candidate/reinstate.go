@@ -16,12 +16,12 @@ import (
 	"github.com/countersign/countersign/internal/text/wording"
 )
 
-// undoWindow is how long a person can undo a rollback.
-const undoWindow = 24 * time.Hour
+// reinstateWindow is how long a person can undo a rollback.
+const reinstateWindow = 24 * time.Hour
 
-// undoAttemptOffset keeps the attempts of an undo apart from those before the promotion, which had the same digest.
+// reinstateAttemptOffset keeps the attempts of an undo apart from those before the promotion, which had the same digest.
 // Their Jobs would otherwise have the same names.
-const undoAttemptOffset = 1000
+const reinstateAttemptOffset = 1000
 
 // rememberRolledBackRevision stores the revision that a rollback replaced. People can undo a rollback once for each promotion.
 //
@@ -34,26 +34,26 @@ func (c *State) rememberRolledBackRevision(failed *v1alpha2.ActiveStatus, rollba
 		Requested:      rollback.Request != "",
 	}
 	if !failed.Restored {
-		c.RolledBack.ReinstateDeadline = world.WholeSeconds(c.in.Now.Add(undoWindow))
+		c.RolledBack.ReinstateDeadline = world.WholeSeconds(c.in.Now.Add(reinstateWindow))
 	}
 }
 
-// IsUndoingRollback reports whether the candidate is the revision that was rolled back, and a person has undone that. The
+// IsReinstating reports whether the candidate is the revision that was rolled back, and a person has undone that. The
 // candidate then keeps its approved digest, and needs no votes.
 //
 //guard:i1
-func (c *State) IsUndoingRollback() bool {
-	undoIsRequested := c.RolledBack != nil && c.RolledBack.AskedBy != ""
-	return undoIsRequested && c.Status != nil && c.Status.Digest == c.RolledBack.Digest && c.Status.Halted == nil
+func (c *State) IsReinstating() bool {
+	reinstatementIsRequested := c.RolledBack != nil && c.RolledBack.AskedBy != ""
+	return reinstatementIsRequested && c.Status != nil && c.Status.Digest == c.RolledBack.Digest && c.Status.Halted == nil
 }
 
-// Each person has one vote on a Release, so their next vote replaces a veto. forbidUndoIfVetoed stores a veto on the revision that was
+// Each person has one vote on a Release, so their next vote replaces a veto. forbidReinstatementIfVetoed stores a veto on the revision that was
 // rolled back. That revision can then return only as a new candidate.
 //
 //guard:i1
-func (c *State) forbidUndoIfVetoed() {
+func (c *State) forbidReinstatementIfVetoed() {
 	rolledBack := c.RolledBack
-	if !rolledBack.Undoable(c.in.Now) || c.traffic.IsSwitching() || !c.hasRejection() {
+	if !rolledBack.MayBeReinstated(c.in.Now) || c.traffic.IsSwitching() || !c.hasRejection() {
 		return
 	}
 	// The veto can be on the approved digest, or on a later candidate with the same content, which this decision may have replaced.
@@ -69,15 +69,15 @@ func (c *State) forbidUndoIfVetoed() {
 	rolledBack.ReinstateDeadline = nil
 	if c.Status != nil && c.Status.Digest == rolledBack.Digest {
 		why := rolledBack.VetoedBy + " has vetoed the revision, so nobody can reinstate it"
-		c.haltUndo(text.Sentences(text.Clip(rolledBack.Evidence.Message, 600), why))
+		c.haltReinstatement(text.Sentences(text.Clip(rolledBack.Evidence.Message, 600), why))
 	}
 }
 
-// undoRollbackIfRequested makes the revision that was rolled back the candidate again, if the undo annotation names it. The operator
+// reinstateIfRequested makes the revision that was rolled back the candidate again, if the undo annotation names it. The operator
 // then deploys and tests it like each candidate, but needs no votes. The undo ends if its request no longer counts.
 //
 //guard:i1
-func (c *State) undoRollbackIfRequested() {
+func (c *State) reinstateIfRequested() {
 	rolledBack := c.RolledBack
 	if rolledBack == nil || c.traffic.IsSwitching() {
 		return
@@ -88,18 +88,18 @@ func (c *State) undoRollbackIfRequested() {
 	if c.in.Release.Annotations[v1alpha2.ReinstateAnnotation] == rolledBack.Digest {
 		requester = c.in.AnnotationWriter(v1alpha2.ReinstateAnnotation)
 	}
-	hasRequest := requester != "" && rolledBack.Undoable(c.in.Now)
+	hasRequest := requester != "" && rolledBack.MayBeReinstated(c.in.Now)
 	if hasRequest {
 		c.out.WakeBy(rolledBack.ReinstateDeadline.Time)
 	}
 
 	// End an undo in progress. An attestation or a policy can show later that the person is an author.
-	if c.IsUndoingRollback() && approval.WhyAuthorCannotUndo(c.in.Policies, rolledBack, c.Status, rolledBack.AskedBy).Reason != "" {
-		c.haltUndo(rolledBack.AskedBy + " cannot reinstate the version, because they are an author")
+	if c.IsReinstating() && approval.WhyAuthorCannotReinstate(c.in.Policies, rolledBack, c.Status, rolledBack.AskedBy).Reason != "" {
+		c.haltReinstatement(rolledBack.AskedBy + " cannot reinstate the version, because they are an author")
 	}
 	if !hasRequest {
-		if c.IsUndoingRollback() {
-			c.haltUndo("The request to reinstate the version was withdrawn or has expired")
+		if c.IsReinstating() {
+			c.haltReinstatement("The request to reinstate the version was withdrawn or has expired")
 		}
 		rolledBack.AskedBy = ""
 		return
@@ -109,7 +109,7 @@ func (c *State) undoRollbackIfRequested() {
 	if rolledBack.AskedBy != "" {
 		return // This request has already started one. Each request gets one try.
 	}
-	if blocker, advice := c.undoBlocker(requester); blocker != "" {
+	if blocker, advice := c.reinstateBlocker(requester); blocker != "" {
 		refusal := effect.NewWait(v1alpha2.ReasonRollbackImpossible,
 			"The operator cannot reinstate the version, as %s requested, because %s", requester, blocker)
 		c.out.Report(effect.Refusal, refusal).
@@ -118,14 +118,14 @@ func (c *State) undoRollbackIfRequested() {
 		return
 	}
 	if !c.specHasJustReturned() {
-		c.startUndo(requester)
+		c.startReinstatement(requester)
 	}
 }
 
-// startUndo gives the candidate the identity of the revision that was rolled back.
+// startReinstatement gives the candidate the identity of the revision that was rolled back.
 //
 //guard:i1
-func (c *State) startUndo(requester string) {
+func (c *State) startReinstatement(requester string) {
 	rolledBack := c.RolledBack
 	rolledBack.AskedBy = requester
 
@@ -137,15 +137,15 @@ func (c *State) startUndo(requester string) {
 	cand.Halted = nil
 	cand.OverwrittenTemplateHash = ""
 	cand.Size = v1alpha2.FullSize
-	cand.Attempt += undoAttemptOffset
+	cand.Attempt += reinstateAttemptOffset
 	c.restartChecks()
 
-	c.out.RecordWarningEvent(effect.EventUndoStarted, fmt.Sprintf(
+	c.out.RecordWarningEvent(effect.EventReinstating, fmt.Sprintf(
 		"%s reinstates a version. The operator starts %s in %s again, and switches to it when its checks pass",
 		requester, wording.ShortDigest(rolledBack.Digest), cand.Color))
 }
 
-func (c *State) haltUndo(why string) {
+func (c *State) haltReinstatement(why string) {
 	c.haltCandidate(v1alpha2.ReasonRolledBack, text.Sentences(why, adviceAfterRollback))
 }
 
@@ -157,15 +157,15 @@ func (c *State) specHasJustReturned() bool {
 	return c.WaitsForRestOfApply() || replacesStored
 }
 
-// undoBlocker says why the operator cannot undo the rollback. It is empty if the operator can.
+// reinstateBlocker says why the operator cannot undo the rollback. It is empty if the operator can.
 //
 //guard:i1
-func (c *State) undoBlocker(requester string) (blocker, advice string) {
+func (c *State) reinstateBlocker(requester string) (blocker, advice string) {
 	rolledBack := c.RolledBack
 	portHashes := c.in.PortHashes(c.in.SpecServices())
 	hasOtherPorts := func(ref v1alpha2.ServiceRef) bool { return portHashes[ref.Name] != rolledBack.PortHashes[ref.Name] }
 
-	refusal := approval.WhyAuthorCannotUndo(c.in.Policies, rolledBack, c.Status, requester)
+	refusal := approval.WhyAuthorCannotReinstate(c.in.Policies, rolledBack, c.Status, requester)
 	switch {
 	case refusal.Reason != "":
 		return refusal.Reason, "Ask an approver who is not an author to request it again"
@@ -182,12 +182,12 @@ func (c *State) undoBlocker(requester string) (blocker, advice string) {
 	return "", ""
 }
 
-// UndoesWithOtherPorts reports whether an undo would give a Service ports that the rolled-back revision did not have.
+// ReinstatesWithOtherPorts reports whether an undo would give a Service ports that the rolled-back revision did not have.
 // The operator does not compute the digest of an undo again, so the digest would not show that change.
 //
 //guard:i1
-func (c *State) UndoesWithOtherPorts() bool {
-	return c.IsUndoingRollback() && slices.ContainsFunc(c.in.Services, func(svc world.Service) bool {
+func (c *State) ReinstatesWithOtherPorts() bool {
+	return c.IsReinstating() && slices.ContainsFunc(c.in.Services, func(svc world.Service) bool {
 		return c.in.AwaitsPorts(&svc) && c.in.PortHashes(c.in.SpecServices())[svc.Name] != c.RolledBack.PortHashes[svc.Name]
 	})
 }

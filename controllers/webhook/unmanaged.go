@@ -25,12 +25,12 @@ import (
 	"github.com/countersign/countersign/internal/text/wording"
 	"github.com/countersign/countersign/internal/workload/application"
 	"github.com/countersign/countersign/internal/workload/hook"
-	"github.com/countersign/countersign/internal/workload/otherworkloads"
 	"github.com/countersign/countersign/internal/workload/servicespec"
+	"github.com/countersign/countersign/internal/workload/unmanaged"
 )
 
-// OtherWorkloadsPath is the URL path of the webhook for workloads that belong to no Release.
-const OtherWorkloadsPath = "/validate-other-workloads"
+// UnmanagedWorkloadsPath is the URL path of the webhook for workloads that belong to no Release.
+const UnmanagedWorkloadsPath = "/validate-unmanaged-workloads"
 
 // maxWorkloadBytes is the size of the largest workload that gets a warning, in bytes. Decoded, it takes many times as much memory.
 const maxWorkloadBytes = 128 << 10
@@ -88,9 +88,9 @@ func (w *Webhook) releaseOfRun(ctx context.Context, namespace string, job *anyWo
 	return release
 }
 
-// handleOtherWorkload warns about a workload that belongs to no Release. It cannot refuse a Deployment or CronJob, because Helm
+// handleUnmanagedWorkload warns about a workload that belongs to no Release. It cannot refuse a Deployment or CronJob, because Helm
 // creates these before their Release. It refuses only a change that would end running Pods without a replacement.
-func (w *Webhook) handleOtherWorkload(ctx context.Context, req admission.Request) admission.Response {
+func (w *Webhook) handleUnmanagedWorkload(ctx context.Context, req admission.Request) admission.Response {
 	allowed := admission.Allowed("")
 	if len(req.Object.Raw) > maxWorkloadBytes {
 		return allowed
@@ -114,7 +114,7 @@ func (w *Webhook) handleOtherWorkload(ctx context.Context, req admission.Request
 		log.FromContext(ctx).Error(err, "Cannot list ApprovalPolicies")
 		return allowed
 	}
-	verdict := otherworkloads.RulesOf(policies.Items, req.Namespace).Judge(workload.podSpec())
+	verdict := unmanaged.RulesOf(policies.Items, req.Namespace).Judge(workload.podSpec())
 	if verdict.Allowed {
 		return allowed
 	}
@@ -125,7 +125,7 @@ func (w *Webhook) handleOtherWorkload(ctx context.Context, req admission.Request
 			"Kubernetes would end the running ones, and the ApprovalPolicies refuse the new ones.\n"+
 			"First ask the platform team for an exception in spec.unmanagedWorkloads that allows the new Pods.", kindAndName(req)))
 	}
-	warning := otherWorkloadWarning(req, &workload, verdict, release)
+	warning := unmanagedWorkloadWarning(req, &workload, verdict, release)
 	if req.Operation == admissionv1.Create && req.Kind.Kind != "Job" {
 		warning += w.describeServicesOf(ctx, req.Namespace, workload.Spec.Template, verdict.Refused())
 	}
@@ -163,9 +163,9 @@ func (w *Webhook) describeServicesOf(ctx context.Context, namespace string, temp
 	return ". Its Pods are needed by " + wording.Few(names, 3)
 }
 
-// otherWorkloadWarning says what happens to a workload that the policies do not allow, and what to do instead. release is
+// unmanagedWorkloadWarning says what happens to a workload that the policies do not allow, and what to do instead. release is
 // the result of releaseOfRun.
-func otherWorkloadWarning(req admission.Request, workload *anyWorkload, verdict otherworkloads.Verdict, release string) string {
+func unmanagedWorkloadWarning(req admission.Request, workload *anyWorkload, verdict unmanaged.Verdict, release string) string {
 	name := kindAndName(req)
 	result := "it runs without approval"
 	if verdict.RefusedBy != "" {

@@ -25,7 +25,7 @@ type undone struct {
 	vetoedBy string
 }
 
-func (o *oracle) noteVetoOfUndo(now *v1alpha2.ReleaseStatus) {
+func (o *oracle) noteVetoOfReinstatement(now *v1alpha2.ReleaseStatus) {
 	if o.undone.of == nil || now.Candidate == nil || now.Candidate.Digest != o.undone.of.to.Digest {
 		return
 	}
@@ -36,8 +36,8 @@ func (o *oracle) noteVetoOfUndo(now *v1alpha2.ReleaseStatus) {
 	}
 }
 
-// mayUndo reports whether a user may approve or break glass. Without rules, everybody may undo a rollback.
-func (q question) mayUndo(u user) bool {
+// mayReinstate reports whether a user may approve or break glass. Without rules, everybody may undo a rollback.
+func (q question) mayReinstate(u user) bool {
 	mayApprove := slices.ContainsFunc(q.rules(), func(rule seatRule) bool { return admits(rule.ApprovalRule, u.name) })
 	refusesBreakGlass := func(p *v1alpha2.ApprovalPolicy) bool {
 		return p.Spec.BreakGlass == nil || !sets.New(p.Spec.BreakGlass.Groups...).HasAny(u.groups...)
@@ -45,9 +45,9 @@ func (q question) mayUndo(u user) bool {
 	return mayApprove || !slices.ContainsFunc(q.demanding(), refusesBreakGlass)
 }
 
-// requestUndo sometimes undoes the last rollback, as a person or a program, or withdraws that request. Some requests
+// requestReinstatement sometimes undoes the last rollback, as a person or a program, or withdraws that request. Some requests
 // bypass the webhook, so that the operator has to refuse them itself.
-func (s *sim) requestUndo() {
+func (s *sim) requestReinstatement() {
 	p, rel := s.parts.undo, s.release()
 	if rel == nil || rel.Status.RolledBack == nil || !p.chance(80) {
 		return
@@ -57,18 +57,18 @@ func (s *sim) requestUndo() {
 	case n == 0:
 		_ = s.edit(u, func(r *v1alpha2.Release) { delete(r.Annotations, v1alpha2.ReinstateAnnotation) })
 	case n == 1:
-		s.forceUndo()
+		s.forceReinstatement()
 	case s.edit(u, func(r *v1alpha2.Release) { annotate(r, v1alpha2.ReinstateAnnotation, rel.Status.RolledBack.Digest) }) != nil:
 		s.seen.add("requests refused")
 	case rel.Annotations[v1alpha2.ReinstateAnnotation] != rel.Status.RolledBack.Digest:
-		if q := (question{policies: live[*v1alpha2.ApprovalPolicy](s, kindPolicy, nil)}); !q.mayUndo(u) {
+		if q := (question{policies: live[*v1alpha2.ApprovalPolicy](s, kindPolicy, nil)}); !q.mayReinstate(u) {
 			s.violate("I1", "the webhook lets %s undo a rollback, who may neither approve nor break glass", u.name)
 		}
 	}
 }
 
-// forceUndo stores a request for an undo, even if the webhook would refuse it.
-func (s *sim) forceUndo() {
+// forceReinstatement stores a request for an undo, even if the webhook would refuse it.
+func (s *sim) forceReinstatement() {
 	inStorage(s, s.releaseKey(), func(r *v1alpha2.Release) {
 		annotate(r, v1alpha2.ReinstateAnnotation, r.Status.RolledBack.Digest)
 		annotate(r, v1alpha2.ReinstateAnnotation+v1alpha2.RequesterSuffix, olga.name)
@@ -83,7 +83,7 @@ func (o *oracle) undo(actor string, sw *v1alpha2.SwitchStatus, c *commitment) {
 	switch {
 	case back.of == nil || back.of.to.Digest != c.to.Digest:
 		o.sim.violate("I1", "epoch %d switches to %s without votes, but the last rollback did not replace it", c.epoch, c.to.Digest)
-	case back.of.reason == v1alpha2.SwitchUndo:
+	case back.of.reason == v1alpha2.SwitchReinstate:
 		o.sim.violate("I11", "epoch %d undoes a rollback of %s for the second time", c.epoch, c.to.Digest)
 	case c.at.Sub(back.at) > undoFor:
 		o.sim.violate("I1", "epoch %d undoes a rollback after %s", c.epoch, c.at.Sub(back.at))
@@ -103,16 +103,16 @@ func (o *oracle) undo(actor string, sw *v1alpha2.SwitchStatus, c *commitment) {
 	}
 }
 
-// undoAtEnd undoes the rollback of a revision that has recovered. That must succeed also during a change freeze, but
+// reinstateAtEnd undoes the rollback of a revision that has recovered. That must succeed also during a change freeze, but
 // only once, and not after 24 hours or against a veto.
-func (s *sim) undoAtEnd(image string) {
+func (s *sim) reinstateAtEnd(image string) {
 	rng, digest := s.parts.undo.rng, s.release().Status.RolledBack.Digest
 	s.sickAt[image] = time.Time{}
 	inStorage(s, policyKey("production"), func(p *v1alpha2.ApprovalPolicy) {
 		p.Spec.ChangeFreeze, p.Spec.Rules[0].CanVeto = &v1alpha2.ChangeFreeze{Reason: "an incident"}, true
 	})
 	refused := func(why string) {
-		s.forceUndo()
+		s.forceReinstatement()
 		s.rest("after a request for an undo " + why)
 		s.seen.add("undos refused " + why)
 	}

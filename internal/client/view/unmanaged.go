@@ -26,8 +26,8 @@ type Others struct {
 	Unread string
 }
 
-// checkOtherWorkloads never reports a broken guard, because other workloads stop no promotion.
-func (c *Checkup) checkOtherWorkloads(o *Others) {
+// checkUnmanagedWorkloads never reports a broken guard, because other workloads stop no promotion.
+func (c *Checkup) checkUnmanagedWorkloads(o *Others) {
 	switch {
 	case o == nil:
 	case len(o.Names) > 0:

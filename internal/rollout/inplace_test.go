@@ -103,7 +103,7 @@ func TestPartsFollowTheActiveRevision(t *testing.T) {
 	w.run()
 	w.wantsStarts("mail v1, invoices v1")
 	w.ask(v1alpha2.RollbackAnnotation, "", "")
-	w.askUndo("olga")
+	w.askToReinstate("olga")
 	w.pass(time.Minute)
 	w.wantsStarts("mail v3, invoices v3")
 

@@ -52,7 +52,7 @@ func TestServiceKeepsSelectingItsWorker(t *testing.T) {
 		},
 		"after the revision is reinstated": func(t *testing.T) {
 			w := rolledBack(t)
-			w.askUndo("olga")
+			w.askToReinstate("olga")
 			w.pass(time.Minute)
 			w.wantsWorkerService(green)
 		},

@@ -122,7 +122,7 @@ type UnmanagedWorkloadStatus struct {
 	// Unread means that the list can lack objects of this kind.
 	// Unset if that is unknown, such as before the first promotion.
 	// +optional
-	State OtherWorkloadState `json:"state,omitempty"`
+	State UnmanagedWorkloadState `json:"state,omitempty"`
 
 	// hash identifies its Pod template or its rules. Unset for a hook.
 	Hash string `json:"hash,omitempty" status:"internal"`
@@ -134,19 +134,19 @@ type UnmanagedWorkloadStatus struct {
 	ChangedWith string `json:"changedWith,omitempty" status:"internal"`
 }
 
-// OtherWorkloadState is what has happened to a workload since the last promotion.
-type OtherWorkloadState string
+// UnmanagedWorkloadState is what has happened to a workload since the last promotion.
+type UnmanagedWorkloadState string
 
-// Values of OtherWorkloadState.
+// Values of UnmanagedWorkloadState.
 const (
-	WorkloadUnchanged OtherWorkloadState = "Unchanged"
-	WorkloadChanged   OtherWorkloadState = "Changed"
-	WorkloadAdded     OtherWorkloadState = "Added"
-	WorkloadRemoved   OtherWorkloadState = "Removed"
+	WorkloadUnchanged UnmanagedWorkloadState = "Unchanged"
+	WorkloadChanged   UnmanagedWorkloadState = "Changed"
+	WorkloadAdded     UnmanagedWorkloadState = "Added"
+	WorkloadRemoved   UnmanagedWorkloadState = "Removed"
 	// WorkloadUnread: the operator could not read or list all objects of a kind.
-	WorkloadUnread OtherWorkloadState = "Unread"
+	WorkloadUnread UnmanagedWorkloadState = "Unread"
 	// HookRan: the hook has run without an approval.
-	HookRan OtherWorkloadState = "Ran"
+	HookRan UnmanagedWorkloadState = "Ran"
 	// HookSkipped: a policy refuses the Pods of the hook, and no step names it.
-	HookSkipped OtherWorkloadState = "Skipped"
+	HookSkipped UnmanagedWorkloadState = "Skipped"
 )

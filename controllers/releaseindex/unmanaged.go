@@ -10,7 +10,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha2"
 	"github.com/countersign/countersign/internal/server/paging"
-	"github.com/countersign/countersign/internal/workload/otherworkloads"
+	"github.com/countersign/countersign/internal/workload/unmanaged"
 	"github.com/prometheus/client_golang/prometheus"
 	corev1 "k8s.io/api/core/v1"
 	ctrl "sigs.k8s.io/controller-runtime"
@@ -25,19 +25,19 @@ const countPeriod = 5 * time.Minute
 // maxCounted is the number of workloads at which a count ends, so that one namespace cannot delay the others for long.
 const maxCounted = 100
 
-var otherWorkloadsGauge = prometheus.NewGaugeVec(prometheus.GaugeOpts{
-	Name: "countersign_other_workloads",
+var unmanagedWorkloadsGauge = prometheus.NewGaugeVec(prometheus.GaugeOpts{
+	Name: "countersign_unmanaged_workloads",
 	Help: "Workloads with Pods that belong to no Release and have no exception, up to 100. " +
 		"The operator counts them every 5 minutes. To list them, run kubectl countersign doctor in the namespace. " +
 		"Only the leading replica has this metric.",
 }, []string{"namespace"})
 
 // Collectors returns the metrics of governed namespaces.
-func Collectors() []prometheus.Collector { return []prometheus.Collector{otherWorkloadsGauge} }
+func Collectors() []prometheus.Collector { return []prometheus.Collector{unmanagedWorkloadsGauge} }
 
-// OtherWorkloadsReconciler counts the other workloads of each namespace, for a metric. It has a queue of its own, so
+// UnmanagedWorkloadsReconciler counts the other workloads of each namespace, for a metric. It has a queue of its own, so
 // that no count delays an index.
-type OtherWorkloadsReconciler struct {
+type UnmanagedWorkloadsReconciler struct {
 	// Client reads from caches.
 	Client client.Reader
 	// Live reads the Pods from the API server.
@@ -45,24 +45,24 @@ type OtherWorkloadsReconciler struct {
 }
 
 // SetupWithManager adds the controller to a manager.
-func (r *OtherWorkloadsReconciler) SetupWithManager(mgr ctrl.Manager) error {
+func (r *UnmanagedWorkloadsReconciler) SetupWithManager(mgr ctrl.Manager) error {
 	return ctrl.NewControllerManagedBy(mgr).
-		Named("otherworkloads").
+		Named("unmanagedworkloads").
 		Watches(&corev1.Namespace{}, handler.EnqueueRequestsFromMapFunc(enqueueNamespace)).
 		Watches(&v1alpha2.ApprovalPolicy{}, handler.EnqueueRequestsFromMapFunc(enqueueCoveredNamespaces(r.Client))).
 		Complete(r)
 }
 
 // Reconcile counts the other workloads of one namespace.
-func (r *OtherWorkloadsReconciler) Reconcile(ctx context.Context, req reconcile.Request) (reconcile.Result, error) {
+func (r *UnmanagedWorkloadsReconciler) Reconcile(ctx context.Context, req reconcile.Request) (reconcile.Result, error) {
 	var policies v1alpha2.ApprovalPolicyList
 	if err := r.Client.List(ctx, &policies, client.UnsafeDisableDeepCopy); err != nil {
 		return reconcile.Result{}, err
 	}
-	rules := otherworkloads.RulesOf(policies.Items, req.Namespace)
+	rules := unmanaged.RulesOf(policies.Items, req.Namespace)
 	err := r.Client.Get(ctx, client.ObjectKey{Name: req.Namespace}, &corev1.Namespace{})
 	if err != nil || !rules.Apply {
-		otherWorkloadsGauge.DeleteLabelValues(req.Namespace)
+		unmanagedWorkloadsGauge.DeleteLabelValues(req.Namespace)
 		return reconcile.Result{}, client.IgnoreNotFound(err)
 	}
 
@@ -85,12 +85,12 @@ func (r *OtherWorkloadsReconciler) Reconcile(ctx context.Context, req reconcile.
 			break
 		}
 	}
-	otherWorkloadsGauge.WithLabelValues(req.Namespace).Set(float64(len(found)))
+	unmanagedWorkloadsGauge.WithLabelValues(req.Namespace).Set(float64(len(found)))
 	return reconcile.Result{RequeueAfter: countPeriod}, nil
 }
 
 // podsOutside yields all Pods of a namespace that belong to none of these Releases.
 func podsOutside(ctx context.Context, live client.Reader, namespace string, releases []string) iter.Seq2[*corev1.Pod, error] {
-	filter := &client.ListOptions{Namespace: namespace, LabelSelector: otherworkloads.Selector(releases)}
+	filter := &client.ListOptions{Namespace: namespace, LabelSelector: unmanaged.Selector(releases)}
 	return paging.List[*corev1.Pod](ctx, live, &corev1.PodList{}, smallPages, filter)
 }

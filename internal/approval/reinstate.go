@@ -10,15 +10,15 @@ import (
 	"github.com/countersign/countersign/api/v1alpha2"
 )
 
-const whoCanUndo = "ask an approver or the person on call, who must not be an author"
+const whoCanReinstate = "ask an approver or the person on call, who must not be an author"
 
-// WhyNoUndo says why a person cannot undo a rollback. It is empty if they can. The last two arguments are as in Eligibility.
+// WhyNotReinstatable says why a person cannot undo a rollback. It is empty if they can. The last two arguments are as in Eligibility.
 //
 // An undo needs no votes. So it takes a person who may approve the revision or break glass for it, and who is no known author.
 //
 //guard:i6
-func WhyNoUndo(policies []Policy, status *v1alpha2.ReleaseStatus, user string, groups []string, permitted ...string) Explanation {
-	why := WhyAuthorCannotUndo(policies, status.RolledBack, status.Candidate, user)
+func WhyNotReinstatable(policies []Policy, status *v1alpha2.ReleaseStatus, user string, groups []string, permitted ...string) Explanation {
+	why := WhyAuthorCannotReinstate(policies, status.RolledBack, status.Candidate, user)
 	if why.Reason != "" || !AcceptsVotes(policies) {
 		return why
 	}
@@ -32,16 +32,16 @@ func whyNeitherApproverNorOnCall(policies []Policy, user string, groups, permitt
 	if mayApprove || isOnCall(policies, groups) {
 		return Explanation{}
 	}
-	return Explanation{Reason: user + " may neither approve the revision nor use break-glass", Advice: whoCanUndo}
+	return Explanation{Reason: user + " may neither approve the revision nor use break-glass", Advice: whoCanReinstate}
 }
 
-// WhyAuthorCannotUndo is the part of WhyNoUndo that needs no groups, so that the operator can ask it again. The candidate can be nil.
+// WhyAuthorCannotReinstate is the part of WhyNotReinstatable that needs no groups, so that the operator can ask it again. The candidate can be nil.
 //
 // If the policies promote without approval, authors may undo each rollback. If no policy allows promotions, they may undo only an
 // automatic rollback of a revision that others have approved.
 //
 //guard:i6
-func WhyAuthorCannotUndo(policies []Policy, back *v1alpha2.RolledBackStatus, c *v1alpha2.CandidateStatus, user string) Explanation {
+func WhyAuthorCannotReinstate(policies []Policy, back *v1alpha2.RolledBackStatus, c *v1alpha2.CandidateStatus, user string) Explanation {
 	overrulesNobody := back.BreakGlassID == "" && !back.Requested
 	if NeedsNoApproval(policies) || (overrulesNobody && !AcceptsVotes(policies)) {
 		return Explanation{}
@@ -61,7 +61,7 @@ func whyAuthorIsRefused(policies []Policy, subject Subject, user string) Explana
 	if !isAuthor {
 		return Explanation{}
 	}
-	return Explanation{Reason: fmt.Sprintf("%s is an author of the revision%s", user, aliasSuffix(user, account)), Advice: whoCanUndo}
+	return Explanation{Reason: fmt.Sprintf("%s is an author of the revision%s", user, aliasSuffix(user, account)), Advice: whoCanReinstate}
 }
 
 // isOnCall reports whether each policy lets one of some groups break glass.

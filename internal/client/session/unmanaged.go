@@ -10,7 +10,7 @@ import (
 
 	"github.com/countersign/countersign/internal/client/view"
 	"github.com/countersign/countersign/internal/server/paging"
-	"github.com/countersign/countersign/internal/workload/otherworkloads"
+	"github.com/countersign/countersign/internal/workload/unmanaged"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -34,7 +34,7 @@ func (s *Session) Others(ctx context.Context, w *view.World) (*view.Others, erro
 	if w.PoliciesHidden {
 		return notAllowedToList("ApprovalPolicies")
 	}
-	rules := otherworkloads.RulesOf(w.Policies, s.Namespace)
+	rules := unmanaged.RulesOf(w.Policies, s.Namespace)
 	if !rules.Apply {
 		return nil, nil
 	}
@@ -49,7 +49,7 @@ func (s *Session) Others(ctx context.Context, w *view.World) (*view.Others, erro
 	if err != nil {
 		return nil, err
 	}
-	filter := &client.ListOptions{Namespace: s.Namespace, LabelSelector: otherworkloads.Selector(releases)}
+	filter := &client.ListOptions{Namespace: s.Namespace, LabelSelector: unmanaged.Selector(releases)}
 	limits := paging.Limits{PageSize: podsAtOnce, MaxPages: podPages}
 	for pod, err := range paging.List[*corev1.Pod](ctx, s.Client, &corev1.PodList{}, limits, filter) {
 		switch {

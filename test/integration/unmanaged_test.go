@@ -16,7 +16,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/countersign/countersign/api/v1alpha2"
-	"github.com/countersign/countersign/internal/workload/otherworkloads"
+	"github.com/countersign/countersign/internal/workload/unmanaged"
 	"github.com/countersign/countersign/test/framework"
 )
 
@@ -87,8 +87,8 @@ var otherPods = []struct {
 	{"a working directory", otherPod(dbImage, "workingDir: /var/run/secrets/kubernetes.io/serviceaccount,", "", ""), false},
 }
 
-// otherWorkload returns a Deployment, StatefulSet, Job or CronJob.
-func otherWorkload(kind, name, labels, image string) string {
+// unmanagedWorkload returns a Deployment, StatefulSet, Job or CronJob.
+func unmanagedWorkload(kind, name, labels, image string) string {
 	api, spec := "apps/v1", fmt.Sprintf("selector: {matchLabels: %s}, template: {metadata: {labels: %[1]s}, spec: {containers: [{name: app, image: %q}]}}", labels, image)
 	if strings.HasSuffix(kind, "Job") {
 		api, spec = "batch/v1", fmt.Sprintf("template: {metadata: {labels: %s}, spec: {restartPolicy: Never, containers: [{name: app, image: %q}]}}", labels, image)
@@ -123,9 +123,9 @@ rules: [{apiGroups: [""], resources: [pods, pods/exec, pods/attach, pods/ephemer
 	s.allow(t, s.Namespace, "test-debugger", "debugger")
 	s.put(t, "admin", object(t, "apiVersion: v1\nkind: ServiceAccount\nmetadata: {name: default}"))
 	s.put(t, "dev", object(t, podText("old", "{app: old}", "")))
-	s.put(t, "dev", object(t, otherWorkload("Deployment", "own", "{app: own}", "registry/app:v1")))
-	s.put(t, "operator", object(t, otherWorkload("Deployment", "gone-blue", "{countersign.dev/release: gone}", "registry/app:v1")))
-	s.put(t, "operator", object(t, otherWorkload("Deployment", "left-blue", "{countersign.dev/release: left}", "registry/app:v1")))
+	s.put(t, "dev", object(t, unmanagedWorkload("Deployment", "own", "{app: own}", "registry/app:v1")))
+	s.put(t, "operator", object(t, unmanagedWorkload("Deployment", "gone-blue", "{countersign.dev/release: gone}", "registry/app:v1")))
+	s.put(t, "operator", object(t, unmanagedWorkload("Deployment", "left-blue", "{countersign.dev/release: left}", "registry/app:v1")))
 	s.put(t, "operator", object(t, indexText("shop")+"left: {left: {digest: d, color: blue, templateHash: h}}\npodSecurity: baseline\nrefusals:"+refusalsText))
 	s.saysSoon(t, attempt{who: "dev", create: otherPod("registry/evil", "", "", "")}, "belongs to no Release")
 	return s
@@ -154,7 +154,7 @@ func othersRules() []rule {
 			{what: "a Pod of a check", who: "job-controller", create: podOf("Job", "{countersign.dev/release: shop, countersign.dev/check: e2e}")},
 			{what: "a label on a running Pod", who: "dev", on: "pods/old", change: label("team", "till")},
 			{what: "a running Pod deleted", who: "dev", on: "pods/old"},
-			{what: "a Deployment before its Release", who: "dev", create: otherWorkload("Deployment", "made", "{app: made}", "registry/app:v1")},
+			{what: "a Deployment before its Release", who: "dev", create: unmanagedWorkload("Deployment", "made", "{app: made}", "registry/app:v1")},
 		},
 	}
 	for _, pod := range otherPods {
@@ -196,7 +196,7 @@ func othersRules() []rule {
 	}}
 }
 
-func TestOtherWorkloadsPolicy(t *testing.T) {
+func TestUnmanagedWorkloadsPolicy(t *testing.T) {
 	policyPool.join(t)
 	s := othersStage(t)
 	for _, r := range othersRules() {
@@ -219,9 +219,9 @@ func TestOtherWorkloadsPolicy(t *testing.T) {
 	})
 }
 
-// TestReportsAgreeWithTheRefusal gives the Pods of TestOtherWorkloadsPolicy to the rule in Go.
+// TestReportsAgreeWithTheRefusal gives the Pods of TestUnmanagedWorkloadsPolicy to the rule in Go.
 func TestReportsAgreeWithTheRefusal(t *testing.T) {
-	rules := otherworkloads.Rules{Apply: true}
+	rules := unmanaged.Rules{Apply: true}
 	if err := yaml.UnmarshalStrict([]byte(refusalsText), &rules.Refusals); err != nil {
 		t.Fatal(err)
 	}
@@ -236,8 +236,8 @@ func TestReportsAgreeWithTheRefusal(t *testing.T) {
 	}
 }
 
-// TestOtherWorkloadsAreReportedAndThenRefused begins in a namespace without a Release.
-func TestOtherWorkloadsAreReportedAndThenRefused(t *testing.T) {
+// TestUnmanagedWorkloadsAreReportedAndThenRefused begins in a namespace without a Release.
+func TestUnmanagedWorkloadsAreReportedAndThenRefused(t *testing.T) {
 	sharedPool.join(t)
 	s := openShop(t)
 	s.allow(t, s.Namespace, "edit", email("dev"))
@@ -256,14 +256,14 @@ func TestOtherWorkloadsAreReportedAndThenRefused(t *testing.T) {
 			return nil
 		})
 	}
-	redis := otherWorkload("Deployment", "redis", "{app: redis}", "registry/redis:7")
+	redis := unmanagedWorkload("Deployment", "redis", "{app: redis}", "registry/redis:7")
 	warns(redis, "Deployment redis belongs to no Release yet, so it runs without approval", dryRun...)
 	for _, kind := range []string{"StatefulSet", "Job", "CronJob"} {
-		warns(otherWorkload(kind, "made", "{app: made}", "registry/app:v1"), kind+" made belongs to no Release", dryRun...)
+		warns(unmanagedWorkload(kind, "made", "{app: made}", "registry/app:v1"), kind+" made belongs to no Release", dryRun...)
 	}
-	warns(transform(otherWorkload("Job", "hook", "{app: hook}", "registry/app:v1"), set("metadata.annotations", fieldsOf{"helm.sh/hook": "pre-upgrade"})), "no Release, so it runs without approval. A hook does not wait for the promotion", dryRun...)
+	warns(transform(unmanagedWorkload("Job", "hook", "{app: hook}", "registry/app:v1"), set("metadata.annotations", fieldsOf{"helm.sh/hook": "pre-upgrade"})), "no Release, so it runs without approval. A hook does not wait for the promotion", dryRun...)
 	queue := func(version string) *unstructured.Unstructured {
-		return object(t, transform(otherWorkload("StatefulSet", "queue", "{app: queue}", "registry/queue:"+version),
+		return object(t, transform(unmanagedWorkload("StatefulSet", "queue", "{app: queue}", "registry/queue:"+version),
 			all(set("metadata.namespace", s.Namespace), set("spec.replicas", int64(0)))))
 	}
 	s.Apply(t, "dev", queue("v1"))
@@ -291,11 +291,11 @@ func TestOtherWorkloadsAreReportedAndThenRefused(t *testing.T) {
 		}
 		return nil
 	})
-	warns(otherWorkload("Deployment", "evil", "{app: evil}", "registry/evil"), "Deployment evil belongs to no Release yet, so it cannot run")
+	warns(unmanagedWorkload("Deployment", "evil", "{app: evil}", "registry/evil"), "Deployment evil belongs to no Release yet, so it cannot run")
 	framework.ExpectDenied(t, "a change that would end the Pods of a StatefulSet", s.TryApply(t, "dev", queue("v2")),
 		"You cannot change the Pods of StatefulSet queue")
 	s.Apply(t, "dev", queue("v1"))
-	db := otherWorkload("StatefulSet", "db", "{app: db}", dbImage)
+	db := unmanagedWorkload("StatefulSet", "db", "{app: db}", dbImage)
 	warns(transform(db, first("spec.template.spec.containers", "args", []any{"sh"})),
 		`no Release, so it cannot run (ApprovalPolicy `+s.Namespace+`). Exception db lacks "sh" in commands`, dryRun...)
 	warns(transform(db, set("spec.template.spec.hostPID", true)), "StatefulSet db has an exception, but starts no Pod, because it does not meet the Pod Security level", dryRun...)
@@ -305,14 +305,14 @@ func TestOtherWorkloadsAreReportedAndThenRefused(t *testing.T) {
 	warns(strings.Replace(db, "StatefulSet", "Deployment", 1), "")
 
 	pinned := func(digit string) string { return "countersign.local/demoapp@sha256:" + strings.Repeat(digit, 64) }
-	warns(otherWorkload("Deployment", "shop", "{app: shop}", pinned("1")), "Deployment shop belongs to no Release yet")
+	warns(unmanagedWorkload("Deployment", "shop", "{app: shop}", pinned("1")), "Deployment shop belongs to no Release yet")
 	s.Apply(t, "dev", object(t, "{apiVersion: countersign.dev/v1alpha2, kind: Release, metadata: {name: shop, namespace: "+s.Namespace+
 		"}, spec: {workloads: [{name: shop}], services: [{name: shop}], previewReplicas: 0}}"))
 	s.AwaitDigest(t)
 	heard := &warnings{}
 	s.captureWarnings(t, "dev", heard)
 	probed := first("spec.template.spec.containers", "readinessProbe", fieldsOf{"tcpSocket": fieldsOf{"port": int64(8080)}})
-	s.Apply(t, "dev", object(t, transform(otherWorkload("Deployment", "shop", "{app: shop}", pinned("2")),
+	s.Apply(t, "dev", object(t, transform(unmanagedWorkload("Deployment", "shop", "{app: shop}", pinned("2")),
 		all(probed, set("metadata.namespace", s.Namespace)))))
 	if got := strings.Join(heard.all(), "\n"); strings.Contains(got, "no Release") {
 		t.Errorf("a Deployment that a Release names gets the warnings %q", got)

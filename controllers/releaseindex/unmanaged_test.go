@@ -12,7 +12,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
-func TestMetricOfOtherWorkloads(t *testing.T) {
+func TestMetricOfUnmanagedWorkloads(t *testing.T) {
 	pod := func(name string, labels map[string]string) *corev1.Pod {
 		return &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: "prod", Name: name, Labels: labels}}
 	}
@@ -21,7 +21,7 @@ func TestMetricOfOtherWorkloads(t *testing.T) {
 		pod("ours", map[string]string{v1alpha2.ReleaseLabel: "shop"}), pod("left", map[string]string{v1alpha2.ReleaseLabel: "gone"}))
 	registry := prometheus.NewRegistry()
 	registry.MustRegister(Collectors()...)
-	r := &OtherWorkloadsReconciler{Client: c, Live: c}
+	r := &UnmanagedWorkloadsReconciler{Client: c, Live: c}
 	result, err := r.Reconcile(t.Context(), requestFor("prod"))
 	if got, _ := registry.Gather(); err != nil || result.RequeueAfter == 0 || len(got) != 1 || got[0].GetMetric()[0].GetGauge().GetValue() != 2 {
 		t.Errorf("the count returns %v, %v, and measures %v; want 2", result, err, got)
