@@ -160,8 +160,7 @@ func (o *oracle) hasReasonToRollBack(rel *v1alpha2.Release) bool {
 	active := rel.Status.Active
 	hasFailed := o.healthOf(o.offered[active.Digest].image).failed || o.workerFailed(active.Digest) || o.meddled(active.Color)
 	isRequested := rel.Annotations[v1alpha2.RollbackAnnotation] != "" || rel.Annotations[v1alpha2.AbortAnnotation] != ""
-	target := cmp.Or(rel.Status.Previous, &v1alpha2.PreviousStatus{})
-	isApplied := rel.Status.Candidate != nil && rel.Status.Candidate.RevisionHash == target.RevisionHash
+	isApplied := o.everOffered[rel.Status.RollbackTarget()].content == contentOf(rel.Spec)
 	return hasFailed || isRequested || isApplied
 }
 
