@@ -234,8 +234,9 @@ func (s Spec) Workload(name string) *Workload {
 
 // Contents returns what people approve of each workload.
 func (s Spec) Contents() (contents []v1alpha2.Workload) {
-	for _, workload := range s.Workloads {
-		contents = append(contents, workload.Workload)
+	contents = slices.Grow(contents, len(s.Workloads))
+	for i := range s.Workloads {
+		contents = append(contents, s.Workloads[i].Workload)
 	}
 	return contents
 }

@@ -38,7 +38,7 @@ func OfServices(spec resolved.Spec, services []Service) (found []Finding) {
 	return found
 }
 
-func ofListedService(spec resolved.Spec, svc Service, selected []v1alpha2.Workload) []Finding {
+func ofListedService(spec resolved.Spec, svc Service, selected []*v1alpha2.Workload) []Finding {
 	if len(selected) == 0 {
 		hasSource := func(workload resolved.Workload) bool { return workload.Source != "" }
 		if len(svc.Selector) == 0 || !slices.ContainsFunc(spec.BlueGreen(), hasSource) {
@@ -70,7 +70,7 @@ func ofListedService(spec resolved.Spec, svc Service, selected []v1alpha2.Worklo
 	}}
 }
 
-func ofUnlistedService(spec resolved.Spec, svc Service, selected []v1alpha2.Workload) []Finding {
+func ofUnlistedService(spec resolved.Spec, svc Service, selected []*v1alpha2.Workload) []Finding {
 	finding := Finding{ID: "Service/" + svc.Name, Advice: "Add {name: " + svc.Name + "} to spec.services"}
 	switch {
 	case len(selected) == 0:

@@ -19,16 +19,16 @@ import (
 // Blue/green workloads come first, and within each strategy those that declare a target port.
 //
 //guard:i4
-func Selected(selector map[string]string, ports []corev1.ServicePort, workloads []v1alpha2.Workload) (selected []v1alpha2.Workload) {
+func Selected(selector map[string]string, ports []corev1.ServicePort, workloads []v1alpha2.Workload) (selected []*v1alpha2.Workload) {
 	if len(selector) == 0 {
 		return nil
 	}
 	for _, strategy := range []v1alpha2.Strategy{v1alpha2.BlueGreen, v1alpha2.InPlace} {
-		var withPort, others []v1alpha2.Workload
-		for _, workload := range workloads {
-			switch {
+		var withPort, others []*v1alpha2.Workload
+		for i := range workloads {
+			switch workload := &workloads[i]; {
 			case workload.Strategy != strategy:
-			case !labels.SelectorFromValidatedSet(selector).Matches(labels.Set(workload.Template.Labels)):
+			case !labels.ValidatedSetSelector(selector).Matches(labels.Set(workload.Template.Labels)):
 			case DeclaresTargetPort(workload.Template.Spec, ports):
 				withPort = append(withPort, workload)
 			default:
