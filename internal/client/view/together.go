@@ -134,12 +134,17 @@ func distinctFacts(members []Member) (facts []*sharedFact) {
 			continue
 		}
 		for _, part := range factsOf(member.Diff) {
-			content := fmt.Sprintf("%#v", part)
+			general := part
+			general.Name = withoutReleaseName(part.Name, member.Name)
+			content := fmt.Sprintf("%#v", general)
 			fact := byContent[content]
 			if fact == nil {
 				fact = &sharedFact{part: part}
 				byContent[content] = fact
 				facts = append(facts, fact)
+			}
+			if fact.part.Name != part.Name {
+				fact.part = general
 			}
 			if !slices.Contains(fact.owners, i) {
 				fact.owners = append(fact.owners, i)
@@ -147,6 +152,16 @@ func distinctFacts(members []Member) (facts []*sharedFact) {
 		}
 	}
 	return facts
+}
+
+// withoutReleaseName generalizes a heading such as "Deployment shop (added)", so that the Releases shop and mail can share a change.
+func withoutReleaseName(heading, release string) string {
+	words := strings.Fields(heading)
+	if len(words) < 2 || words[1] != release {
+		return heading
+	}
+	words[1] = "with the Release's name"
+	return strings.Join(words, " ")
 }
 
 // sharedParts has all facts with exactly the same owners.

@@ -13,7 +13,7 @@ import (
 func TestTogether(t *testing.T) {
 	member := func(label string, changes ...Change) Member {
 		f := strings.Split(label, "/")
-		return Member{Context: f[0], Namespace: f[1], Name: f[2], Digest: "digest of " + label, Diff: &Diff{Parts: []Part{{Name: "Deployment shop", Changes: changes}}}}
+		return Member{Context: f[0], Namespace: f[1], Name: f[2], Digest: "digest of " + label, Diff: &Diff{Parts: []Part{{Name: "Deployment " + f[2], Changes: changes}}}}
 	}
 	value := jsondiff.ValueOf
 	image, debug := Change{Path: "image", Before: value("v1"), After: value("v2")}, Change{Path: "DEBUG", After: value("on")}
@@ -30,6 +30,9 @@ func TestTogether(t *testing.T) {
 			[]string{"Differences between clusters", "Only in dr/a/shop", "+ DEBUG: on", "Changes of", "image: v1 -> v2"}, "counterpart"},
 		{"two Releases differ in each cluster", []Member{member("prod/a/shop", image), member("prod/a/mail", debug), member("dr/a/shop", image), member("dr/a/mail", debug)},
 			[]string{"image: v1 -> v2", "Changes of prod/a/mail, dr/a/mail", "+ DEBUG: on"}, "Differences"},
+		{"Releases with different names share a change", []Member{member("/a/shop", image), member("/a/mail", image, debug)},
+			[]string{"Changes of a/shop, a/mail", "Deployment with the Release's name", "image: v1 -> v2", "Deployment mail", "+ DEBUG: on"},
+			"Deployment shop"},
 		{"one cluster has no candidate", []Member{member("prod/a/shop", image), {Context: "dr", Namespace: "a", Name: "shop"}},
 			[]string{"Only in prod/a/shop", "image: v1 -> v2"}, "Changes of"},
 		{"one cluster lacks a Release", []Member{member("prod/a/shop", image), member("prod/b/shop", image), member("dr/a/shop", image)},
