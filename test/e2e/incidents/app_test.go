@@ -95,7 +95,7 @@ func (a *app) submit(t *testing.T, version, traits string) {
 	}
 	written := framework.ExecWithoutCluster(t, framework.Command{
 		Path:  framework.PluginBinary(t),
-		Args:  []string{"init", "-f", "-"},
+		Args:  []string{"init", "--name=" + a.Name, "-f", "-"},
 		Stdin: strings.Join(documents, "---\n"),
 		Quiet: true,
 	})
