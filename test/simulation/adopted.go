@@ -120,7 +120,8 @@ func (o *oracle) adopted(actor string, c *commitment, now *v1alpha2.ReleaseStatu
 	}
 	c.active = to.Digest
 	first := o.offered[c.to.Digest]
-	target := offer{image: named(image), runs: map[string]string{releaseName: o.sim.stored(image)}, parts: o.partsBefore(first.spec)}
+	runs := map[string]string{releaseName: o.sim.stored(image)}
+	target := offer{image: named(image), runs: runs, parts: o.partsBefore(first.spec, to.Digest)}
 	if !o.sim.parts.app.colorless { // The other blue/green workloads have never run.
 		target.blueGreen = map[string]string{releaseName: named(image)}
 	}

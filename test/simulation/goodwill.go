@@ -90,7 +90,6 @@ func (s *sim) fixEverything() {
 	}
 	inStorage(s, s.releaseKey(), func(rel *v1alpha2.Release) {
 		// A person may have withdrawn a forged vote, which leaves its receipt.
-		isGenuine := func(slot string) bool { return !strings.HasPrefix(slot, "forged-") }
 		forged := slices.DeleteFunc(receipt.Slots(rel.Annotations, v1alpha2.ReceiptPrefix), isGenuine)
 		for _, slot := range append(slotsOf(rel), forged...) {
 			if _, honest := s.oracle.votes[slot]; !honest {
@@ -306,3 +305,5 @@ func (s *sim) workloadsDeleted(active string) {
 		}
 	}
 }
+
+func isGenuine(slot string) bool { return !strings.HasPrefix(slot, "forged-") }

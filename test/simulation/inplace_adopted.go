@@ -4,6 +4,7 @@
 package simulation
 
 import (
+	"cmp"
 	"slices"
 
 	appsv1 "k8s.io/api/apps/v1"
@@ -52,11 +53,16 @@ func (s *sim) rollBackAdoption() {
 }
 
 // partsBefore describes the parts of a spec as they ran before the Release. A part that did not run has the content of the spec.
-func (o *oracle) partsBefore(spec *fullSpec) map[key]string {
+// A ReplicaSet has no update strategy, and that of its Deployment can change at any time. So the adopted revision's strategy counts.
+func (o *oracle) partsBefore(spec *fullSpec, adoptedDigest string) map[key]string {
 	parts := partsIn(spec)
+	strategies := map[string]appsv1.DeploymentStrategy{}
+	for _, w := range cmp.Or(o.contents[adoptedDigest], &shown{}).Workloads {
+		strategies[w.Name] = w.UpdateStrategy
+	}
 	for _, w := range spec.Workers {
 		if set := o.sim.replicaSetOf(w.Name); set != nil {
-			parts[partKey(kindDeployment, w.Name)] = workerLine(&set.Spec.Template, w.Strategy)
+			parts[partKey(kindDeployment, w.Name)] = workerLine(&set.Spec.Template, cmp.Or(strategies[w.Name], w.Strategy))
 		}
 	}
 	return parts
@@ -81,7 +87,9 @@ func (o *oracle) keepsSchedule(r record, content string) bool {
 	if read.Status.Active != nil || o.offered[activeIn(o.sim.release())].parts[r.key] == content {
 		return false
 	}
-	if o.sim.schedulesOf(&read.Spec)[r.key] != content || r.before != nil && activeIn(o.sim.release()) != "" {
+	ranBefore := o.sim.schedulesOf(&read.Spec)[r.key] == content || o.keptSchedules[r.key] == content
+	o.keptSchedules[r.key] = content
+	if !ranBefore || r.before != nil && activeIn(o.sim.release()) != "" {
 		o.sim.violate("I19", "%s gets %s, which is neither active, nor continues what ran before the Release", r.key, content)
 	}
 	if activeIn(o.sim.release()) != "" {

@@ -24,6 +24,8 @@ type followers struct {
 	formerly string
 	// startedEarly is the content with which each worker has started before its promotion, until the operator replaces it.
 	startedEarly map[key]string
+	// keptSchedules is the content with which the operator has continued each adopted CronJob. Its source can have changed since.
+	keptSchedules map[key]string
 	// incompleteAt is since when a worker lacks Pods of its template.
 	incompleteAt map[string]time.Time
 	// starved are the digests of revisions with a worker that lacked Pods for the whole progress deadline.

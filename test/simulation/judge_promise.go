@@ -39,6 +39,9 @@ func (s *sim) takeAtItsWord(read func(*view.World) *view.You) {
 		if !hasSlot {
 			slot, _ = s.slotOf(rel, u)
 		}
+		if own, hasOwn := s.oracle.slots[u.name]; hasOwn && slot != own && !isGenuine(slot) {
+			continue // Clients cannot verify signatures, so a receipt that was forged in etcd hides the user's own slot.
+		}
 		s.logf("%s reads: %s", u.name, you.Effect)
 		if you.Own != nil { // It has expired. The plugin and the page withdraw it first, because the same value would be no write.
 			s.withdraw(u, slot)

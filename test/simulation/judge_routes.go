@@ -186,19 +186,14 @@ func (s *sim) colorsAtRest(rel *v1alpha2.Release) {
 		case st.Previous != nil && st.Previous.Color == color:
 			workloads = s.oracle.offered[st.Previous.Digest].blueGreen
 		}
+		// During a selector conflict, the operator writes nothing to the candidate's color.
+		isHeldByConflict := stalledBy(v1alpha2.ReasonSelectorConflict)(st) && st.Candidate != nil && st.Candidate.Color == color
 		for _, d := range s.deploymentsIn(color) {
-			isHeldByConflict := stalledBy(v1alpha2.ReasonSelectorConflict)(st) && s.isSelectedByAService(d)
 			if workloads[workloadOf(d.Name)] == "" && !isHeldByConflict {
 				s.violate("I13", "Deployment %s belongs to no revision, but still exists: %s", d.Name, s.whyNot())
 			}
 		}
 	}
-}
-
-func (s *sim) isSelectedByAService(d *appsv1.Deployment) bool {
-	return len(live(s, kindService, func(svc *corev1.Service) bool {
-		return len(svc.Spec.Selector) > 0 && matches(svc.Spec.Selector, d.Spec.Template.Labels)
-	})) > 0
 }
 
 // countWorkloadChanges records what a completed promotion or rollback has changed about the servers.

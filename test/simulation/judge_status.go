@@ -144,6 +144,9 @@ func (o *oracle) votesCounted(actor string, rel *v1alpha2.Release, now *v1alpha2
 		return
 	}
 	o.revisions[c.Digest] = c.RevisionHash
+	if stalledBy(v1alpha2.ReasonReadFailed)(now) && reflect.DeepEqual(rel.Status.Votes, now.Votes) {
+		return // This write only says that the rest of the status can be outdated.
+	}
 	for _, v := range now.Votes {
 		b, cast := o.votes[v.Slot]
 		switch {

@@ -91,6 +91,9 @@ func (o *oracle) use(d *appsv1.Deployment, r record) (by string, foreign int64) 
 		if svc == nil || !o.led(svc) || !labelled(svc) && o.excused(r.actor, o.editedAt, kindRelease) {
 			continue
 		}
+		if svc.Spec.Selector[v1alpha2.ColorLabel] == v1alpha2.ColorNone && !o.isListed(svc) {
+			continue // It has left the Release before any promotion, so its last endpoints are unapproved Pods.
+		}
 		// A selector without a color uses only existing Pods.
 		exact := svc.Spec.Selector[v1alpha2.ColorLabel] != ""
 		if matches(svc.Spec.Selector, d.Spec.Template.Labels) && (exact || d.Status.ReadyReplicas > 0) {
@@ -105,8 +108,12 @@ func (o *oracle) use(d *appsv1.Deployment, r record) (by string, foreign int64) 
 
 // led reports whether the Release controls the selector of a Service.
 func (o *oracle) led(svc *corev1.Service) bool {
+	return labelled(svc) || o.isListed(svc)
+}
+
+func (o *oracle) isListed(svc *corev1.Service) bool {
 	rel := o.sim.release()
-	return labelled(svc) || rel != nil && names(rel, svc.Name)
+	return rel != nil && names(rel, svc.Name)
 }
 
 // endpointsOf returns how many endpoints of a Service are existing Pods of a Deployment.

@@ -219,7 +219,12 @@ func (o *oracle) open(uid types.UID) {
 	o.emergencies, o.asked = newEmergencies(), map[string]ask{}
 	o.known, o.returned = map[string]bool{}, map[string]bool{}
 	o.recordedRestarts = map[string]bool{}
-	o.followers = followers{startedEarly: map[key]string{}, incompleteAt: map[string]time.Time{}, starved: map[string]bool{}}
+	o.followers = followers{
+		startedEarly:  map[key]string{},
+		keptSchedules: map[key]string{},
+		incompleteAt:  map[string]time.Time{},
+		starved:       map[string]bool{},
+	}
 	o.passed, o.fewest, o.moves, o.rollbacks = map[string]int32{}, map[string]int32{}, map[move]int64{}, map[int64]int64{}
 	o.free, o.undone, o.repairedAt = "", undone{}, nil
 }

@@ -32,6 +32,7 @@ const (
 
 // regressionSeeds have failed in a long run.
 var regressionSeeds = []uint64{
+	317, // A restart waits for a deleted Deployment (I19).
 	465, // One write changes the template and lowers spec.replicas (I12).
 }
 

@@ -71,11 +71,13 @@ func (s *State) watchRestart() {
 
 	deadline := restart.RequestTime.Add(world.Seconds(active.ProgressDeadlineSeconds))
 	s.out.WakeBy(deadline)
-	if active.ProgressDeadlineSeconds > 0 && s.in.HasPassed(deadline) {
+	// A missing Deployment has no old Pods, and its own alarm.
+	stuck := slices.DeleteFunc(pending, func(d *world.Instance) bool { return !d.Exists })
+	if len(stuck) > 0 && active.ProgressDeadlineSeconds > 0 && s.in.HasPassed(deadline) {
 		s.out.Alarm(v1alpha2.ReasonRestartStuck,
 			"The restart that %s requested is not finished after %s", restart.AskedBy, wording.Seconds(active.ProgressDeadlineSeconds)).
 			Advise("Old Pods in %s serve until the new ones are ready. Check the Pods: %s",
-				pending[0].Slot, s.in.PodsCommandOf(pending[0].Slot))
+				stuck[0].Slot, s.in.PodsCommandOf(stuck[0].Slot))
 	}
 }
 

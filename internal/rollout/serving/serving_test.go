@@ -288,6 +288,8 @@ func TestRecordingARestart(t *testing.T) {
 		{"all Pods are new during a switch", All(restartOpen, Promoting, func(p *Case) { p.Blue.Restarts = 1 }), NoEffect},
 		{"an old Pod is left", All(restartOpen, func(p *Case) { p.Blue.Restarts, p.Blue.Total = 1, 4 }), "wake 4m50s"},
 		{"the deadline has passed", All(restartOpen, func(p *Case) { p.Status.Active.ProgressDeadlineSeconds = 10 }), "alarm RestartStuck"},
+		{"the deadline has passed for a deleted Deployment",
+			All(restartOpen, BlueGone, func(p *Case) { p.Status.Active.ProgressDeadlineSeconds = 10 }), NoEffect},
 		{"no deadline", All(restartOpen, func(p *Case) { p.Status.Active.ProgressDeadlineSeconds = 0 }), NoEffect},
 	})
 }
