@@ -65,6 +65,7 @@ func findFaults(in *world.World) effect.Output {
 	i.findConfigFaults()
 	i.inspectServices()
 	i.findForeignInstances()
+	i.findForeignBackends()
 	return i.out
 }
 
@@ -215,6 +216,26 @@ func (i *inspection) findForeignInstances() {
 		if instance := i.in.Instance(workload.Slot(idle)); instance.Foreign {
 			i.out.WakeBy(i.in.Now.Add(world.PollInterval))
 			i.out.Report(effect.Blocker, effect.ForeignInstance(i.in.Release.Namespace, instance))
+		}
+	}
+}
+
+// findForeignBackends reports a Deployment in the idle color, such as one that a deleted Release has left, behind a Service that the
+// active revision lacks. Only a promotion would move that Service, but a candidate cannot start in a color that serves traffic.
+func (i *inspection) findForeignBackends() {
+	if i.active == nil || i.specIsActive() {
+		return
+	}
+	idle := i.active.Color.Other()
+	for _, svc := range i.in.Services {
+		backend := i.in.InColors(idle).Find(func(deployment *world.Instance) bool {
+			return deployment.Exists && !deployment.IsManaged() && world.SelectorMatches(svc.Selector, deployment.Template.Labels)
+		})
+		if backend != nil && !i.active.Routes(svc.Name) {
+			i.out.WakeBy(i.in.Now.Add(world.PollInterval))
+			i.out.Block(v1alpha2.ReasonSelectorConflict,
+				"Deployment %s serves Service %s from %s, but does not belong to this Release", backend.Name, svc.Name, idle).
+				Advise("Delete that Deployment. The Service then has no endpoints until the promotion")
 		}
 	}
 }

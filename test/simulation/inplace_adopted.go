@@ -56,6 +56,11 @@ func (s *sim) rollBackAdoption() {
 // A ReplicaSet has no update strategy, and that of its Deployment can change at any time. So the adopted revision's strategy counts.
 func (o *oracle) partsBefore(spec *fullSpec, adoptedDigest string) map[key]string {
 	parts := partsIn(spec)
+	for k, content := range o.keptSchedules {
+		if parts[k] != "" {
+			parts[k] = content
+		}
+	}
 	strategies := map[string]appsv1.DeploymentStrategy{}
 	for _, w := range cmp.Or(o.contents[adoptedDigest], &shown{}).Workloads {
 		strategies[w.Name] = w.UpdateStrategy
@@ -104,7 +109,9 @@ func (o *oracle) keepsSchedule(r record, content string) bool {
 func (s *sim) schedulesAtRest(rel *v1alpha2.Release) {
 	want := s.schedulesOf(&rel.Spec)
 	for _, obj := range s.partObjects() {
-		if runs, _ := contentIn(obj); runs != want[keyOf(obj)] && !s.oracle.runsForCandidate(rel, obj) {
+		runs, _ := contentIn(obj)
+		ranBefore := runs == want[keyOf(obj)] || want[keyOf(obj)] != "" && runs == s.oracle.keptSchedules[keyOf(obj)]
+		if !ranBefore && !s.oracle.runsForCandidate(rel, obj) {
 			s.violate("I19", "%s runs %s before the first promotion, but its source ran %q: %s", keyOf(obj), runs, want[keyOf(obj)], s.whyNot())
 		}
 	}

@@ -6,6 +6,7 @@ package simulation
 import (
 	"cmp"
 	"maps"
+	"reflect"
 	"strings"
 	"time"
 

@@ -32,7 +32,8 @@ const (
 
 // regressionSeeds have failed in a long run.
 var regressionSeeds = []uint64{
-	317, // A restart waits for a deleted Deployment (I19).
+	281, // A deleted Release has left a Deployment that serves from the candidate's slot.
+	317, // A restart and a promotion follow the loss of the active revision (I19, I4).
 	465, // One write changes the template and lowers spec.replicas (I12).
 }
 

@@ -71,8 +71,8 @@ func (s *State) watchRestart() {
 
 	deadline := restart.RequestTime.Add(world.Seconds(active.ProgressDeadlineSeconds))
 	s.out.WakeBy(deadline)
-	// A missing Deployment has no old Pods, and its own alarm.
-	stuck := slices.DeleteFunc(pending, func(d *world.Instance) bool { return !d.Exists })
+	// The restart does not reach a missing or modified Deployment, whose own alarm names the cause.
+	stuck := slices.DeleteFunc(pending, func(d *world.Instance) bool { return !s.hasActiveContent(d) })
 	if len(stuck) > 0 && active.ProgressDeadlineSeconds > 0 && s.in.HasPassed(deadline) {
 		s.out.Alarm(v1alpha2.ReasonRestartStuck,
 			"The restart that %s requested is not finished after %s", restart.AskedBy, wording.Seconds(active.ProgressDeadlineSeconds)).

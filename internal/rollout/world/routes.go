@@ -66,7 +66,7 @@ func CounterpartOf(backend v1alpha2.Backend, from, to []v1alpha2.Workload) v1alp
 		return namesake.Backend()
 	}
 	position := slices.IndexFunc(from, func(workload v1alpha2.Workload) bool { return workload.Name == backend.Workload })
-	if position < 0 || position >= len(to) {
+	if position < 0 || position >= len(to) || len(from[position].Pod().Spec.Containers) == 0 { // A lost revision has no order.
 		return backend
 	}
 	// Kubernetes has no rename. So a workload counts as renamed if a new one takes its place in the list, either as the first

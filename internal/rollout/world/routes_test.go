@@ -39,7 +39,9 @@ func TestCounterpartOf(t *testing.T) {
 			if isInPlace {
 				workload.Strategy = v1alpha2.InPlace
 			}
-			workload.Template.Spec.Containers = []corev1.Container{{Image: image}}
+			if image != "" {
+				workload.Template.Spec.Containers = []corev1.Container{{Image: image}}
+			}
 			workloads = append(workloads, workload)
 		}
 		return workloads
@@ -49,6 +51,7 @@ func TestCounterpartOf(t *testing.T) {
 		"it becomes in-place":                {"web", "web=a api=b", "api=b *web=a", "*web"},
 		"it becomes blue/green":              {"api", "web=a *api=b", "web=a api=b", "api"},
 		"the first workload is renamed":      {"web", "web=a", "store=c", "store"},
+		"its revision is lost":               {"mail", "*mail", "*web=a", "*mail"},
 		"another one is renamed":             {"api", "web=a *api=b:1", "web=a *backend=b:2", "*backend"},
 		"another application replaces it":    {"api", "web=a api=b", "web=a search=c", "api"},
 		"a known workload takes its place":   {"web", "web=a api=a", "api=a", "web"},
