@@ -32,6 +32,7 @@ const (
 
 // regressionSeeds have failed in a long run.
 var regressionSeeds = []uint64{
+	135, // A hook returns after a rollback to the adopted revision (I6).
 	281, // A deleted Release has left a Deployment that serves from the candidate's slot.
 	317, // A restart and a promotion follow the loss of the active revision (I19, I4).
 	465, // One write changes the template and lowers spec.replicas (I12).

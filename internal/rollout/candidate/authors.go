@@ -54,7 +54,7 @@ func (c *State) writtenObjects() authors.Objects {
 	isNoHook := func(ref v1alpha2.ConfigRef) bool { return !c.in.IsHook(ref) }
 	return authors.Objects{
 		Active:         active,
-		Changed:        slices.Concat(c.in.ChangedConfig(active), authors.ChangedSources(sources, active), c.deletedSources()),
+		Changed:        slices.Concat(c.in.ChangedConfig(active), c.changedSources(), c.deletedSources()),
 		Newest:         authors.Versions(c.in.Config.Wanted, sources),
 		RollbackTarget: authors.Versions(target.Config, target.Sources),
 		Optional:       c.optionalSources(),
@@ -73,6 +73,22 @@ func (c *State) writtenObjects() authors.Objects {
 			Promoted: c.in.Release.Status.Active,
 		},
 	}
+}
+
+// changedSources returns the sources and hook Jobs whose content the active revision does not run. An adopted revision lists the first
+// candidate's hooks, so that a second apply of it has the same hash. It has never run them, so they keep their authors.
+//
+//guard:i6
+func (c *State) changedSources() []authors.ChangedObject {
+	active := c.serving.Active
+	if stored := c.in.StoredRevision(cmp.Or(active, &v1alpha2.ActiveStatus{}).Digest); stored != nil && stored.Number == 0 {
+		active = new(*active)
+		active.Sources = slices.DeleteFunc(slices.Clone(active.Sources), func(source v1alpha2.Source) bool {
+			_, isRun := stored.Hooks[source.Name]
+			return source.Kind == v1alpha2.JobKind && !isRun
+		})
+	}
+	return authors.ChangedSources(c.in.SourceVersions(), active)
 }
 
 // deletedSources returns the sources of optional workloads that the active revision has, and that no longer exist.
