@@ -56,6 +56,11 @@ func (s Subject) explainRefusal(refusal Explanation) string {
 		refusal.Advice = "a person has to apply the active revision and then the change, or to create that object again, " +
 			"or the policy has to allow an extra approval instead"
 	}
+	workloadKinds := []v1alpha2.ConfigKind{v1alpha2.Deployment, v1alpha2.CronJobKind}
+	if cause == v1alpha2.CauseMissing && slices.Contains(workloadKinds, s.UnknownAuthors[0].Kind) {
+		refusal.Advice = "remove the workload and its Services from the Release. To turn it off with a chart value, " +
+			"ask the platform team to bind the ClusterRole countersign-deletion-recorder"
+	}
 	if s.IsFirst && !s.OnlyAdopts && cause == v1alpha2.CauseChanged {
 		refusal.Advice += ". To adopt a running application as it is, ask the platform team for an entry in spec.adoptions of the policy"
 	}

@@ -57,6 +57,14 @@ func TestUnknownAuthors(t *testing.T) {
 	if ok, why := approval.Eligibility([]approval.Policy{refusing}, of(), "alice", []string{"qa"}); ok || !strings.Contains(why.String(), "a person has to apply the change") {
 		t.Errorf("alice is eligible: %v (%s)", ok, why)
 	}
+	deleted := v1alpha2.UnknownAuthors{{Cause: v1alpha2.CauseMissing, Kind: v1alpha2.Deployment, Name: "api"}}
+	cases(t, map[string]evaluation{
+		"a deleted optional workload": {
+			reason: "another apply cannot name the user who deleted it", policies: []approval.Policy{refusing}, votes: people,
+			subject: approval.Subject{Digest: candidate, Authors: []string{"dev"}, AuthorsKnown: true, UnknownAuthors: deleted},
+			outcome: approval.Blocked, because: v1alpha2.ReasonAuthorsUnknown, message: "remove the workload and its Services from the Release",
+		},
+	})
 }
 
 // TestExtraApprovers checks whom the verdict names for the extra approval.

@@ -96,6 +96,14 @@ func TestWhoeverDeletesAnOptionalWorkloadIsAnAuthor(t *testing.T) {
 	deleteCronJob("cleanup", metav1.DeleteOptions{})
 	wantAuthors("this release by deleting CronJob cleanup")
 
+	t.Log("its removal from the Release has an author")
+	unlisted := strings.Replace(release, ", {name: cleanup, kind: CronJob, optional: true}", "", 1)
+	s.deploy(t, "v1", `apps: {shop: {}, api: {}}, objects: [`+report+`], `+unlisted)
+	s.Await(t, "the deletion no longer has an unknown author", func(r *v1alpha2.Release) bool {
+		candidate := r.Status.Candidate
+		return candidate != nil && candidate.ObservedGeneration == r.Generation && !candidate.UnknownAuthors.Has(v1alpha2.CauseMissing)
+	})
+
 	t.Log("a dry run leaves no receipt, and a real deletion has an author")
 	s.bindDeletionRecorder(t)
 	s.deploy(t, "v1", all)

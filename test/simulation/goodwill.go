@@ -184,6 +184,9 @@ func (s *sim) followAdvice() {
 	}
 	blocksFirstRevision := stalled.Reason == v1alpha2.ReasonSelectorConflict && rel.Status.Active == nil
 	server := slices.IndexFunc(serverApps, func(app string) bool { return strings.Contains(stalled.Message, "Service "+app+" ") })
+	if server >= 0 && strings.Contains(stalled.Message, "Apply it with a selector") {
+		s.applySelector(dave, serverApps[server])
+	}
 	for _, d := range s.deployments() {
 		app := d.Spec.Template.Labels["app"]
 		switch {

@@ -10,7 +10,9 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha2"
 	"github.com/countersign/countersign/controllers/webhook"
+	"github.com/countersign/countersign/internal/workload/servicespec"
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/util/intstr"
 )
 
@@ -62,6 +64,19 @@ func (s *sim) retarget(u user, listens int32) {
 	for _, name := range activeServices {
 		s.editPort(u, name, func(port *corev1.ServicePort) { port.TargetPort = intstr.FromInt32(listens) })
 	}
+}
+
+// applySelector merges the selector in the manifest of a Service into the live one, as each Helm upgrade does.
+func (s *sim) applySelector(u user, name string) {
+	have, _ := s.server.get(serviceKey(name)).(*corev1.Service)
+	if have == nil || s.down || matches(ownSelector(name), servicespec.Selector(have)) {
+		return
+	}
+	next := have.DeepCopy()
+	next.Spec.Selector = labels.Merge(next.Spec.Selector, ownSelector(name))
+	handler := webhook.ServiceWebhook{ConfigWebhook: s.configWebhook(false), Live: s.handler.Live}
+	_, err := s.server.update(u.name, s.admitObject(handler.Handle, u, have, next))
+	s.must(err)
 }
 
 // editPort changes the port in the manifest of a Service, and sends it through the real webhook as Helm does.
