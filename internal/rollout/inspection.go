@@ -182,7 +182,7 @@ func (i *inspection) findRouteFaults() {
 	for _, ref := range i.in.SpecServices() {
 		if i.in.ServicesExist() && world.DeploymentNamed(ref.Workload, i.in.Spec.Contents()) == nil {
 			i.out.Block(v1alpha2.ReasonInvalidSpec, "Service %s in spec.services selects no Deployment of the Release", ref.Name).
-				Advise("Apply it with a selector for that Deployment, add the Deployment to spec.workloads, or remove it from spec.services")
+				Advise("Apply it with a selector for a listed Deployment, list its Deployment, or remove it from spec.services")
 		}
 	}
 	if !i.in.ServicesExist() || i.in.Spec.HasUnread() {
