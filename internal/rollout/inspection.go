@@ -228,10 +228,13 @@ func (i *inspection) findForeignBackends() {
 	}
 	idle := i.active.Color.Other()
 	for _, svc := range i.in.Services {
+		if i.active.Routes(svc.Name) {
+			continue
+		}
 		backend := i.in.InColors(idle).Find(func(deployment *world.Instance) bool {
 			return deployment.Exists && !deployment.IsManaged() && world.SelectorMatches(svc.Selector, deployment.Template.Labels)
 		})
-		if backend != nil && !i.active.Routes(svc.Name) {
+		if backend != nil {
 			i.out.WakeBy(i.in.Now.Add(world.PollInterval))
 			i.out.Block(v1alpha2.ReasonSelectorConflict,
 				"Deployment %s serves Service %s from %s, but does not belong to this Release", backend.Name, svc.Name, idle).
