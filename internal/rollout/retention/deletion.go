@@ -371,8 +371,8 @@ func (u *State) ownersAfterDeletion(instance *world.Instance) (owners []effect.R
 	isPromoted := u.isPromoted(instance)
 	active := u.serving.Active
 	for _, svc := range slices.Concat(u.in.Services, u.in.OrphanedServices) {
-		selectsUnmanagedWorkload := svc.Workload != "" && svc.Workload != instance.Slot.Workload && !isPromoted
-		reachesColor := instance.Slot.Color != "" && u.in.ServiceReaches(&svc, instance.Slot.Color) && !selectsUnmanagedWorkload
+		selectsAnotherWorkload := svc.Workload != "" && svc.Workload != instance.Slot.Workload && !isPromoted
+		reachesColor := instance.Slot.Color != "" && u.in.ServiceReaches(&svc, instance.Slot.Color) && !selectsAnotherWorkload
 		isOfApplication := u.isRouted(svc) || active.Routes(svc.Name) || (active != nil && svc.Color == active.Color)
 		hasJustSwitched := svc.Slot() == instance.Slot && svc.Epoch > cmp.Or(active, &v1alpha2.ActiveStatus{}).Epoch
 		isNeeded := isOfApplication || reachesColor
