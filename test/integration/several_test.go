@@ -223,7 +223,7 @@ func (f *fleet) oneRefuses(t *testing.T) {
 	d := f.digests(t)
 	out := f.says(t, "alice", "approve"+wholeFleet, false, "Differences between clusters", "Only in dr/")
 	const difference = "+ minReadySeconds: 1"
-	const image = "Deployment shop\n  ~ template.spec.containers[app].image" // the same in both clusters
+	const image = "Deployment with the Release's name\n  ~ template.spec.containers[app].image" // the same in all three Releases
 	if at := strings.Index(out, difference); strings.Count(out, image) != 1 || at < 0 || at > strings.Index(out, image) {
 		t.Errorf("want %q, and then %q once:\n%s", difference, image, out)
 	}
