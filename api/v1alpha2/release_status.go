@@ -73,6 +73,14 @@ type ReleaseStatus struct {
 	// and the web pages show this list. Unset without a candidate.
 	Blockers Blockers `json:"blockers,omitempty" status:"internal"`
 
+	// review has what an approver needs to decide with kubectl alone. Unset unless the phase is AwaitingApproval.
+	// +optional
+	Review *ReviewStatus `json:"review,omitempty"`
+	// toRollBack is the kubectl command that restores the previous revision. Unset if there is none.
+	// +optional
+	// +kubebuilder:validation:MaxLength=512
+	ToRollBack string `json:"toRollBack,omitempty"`
+
 	// warnings lists risks that do not stop the Release. Each names the object and the fix.
 	// +optional
 	// +listType=atomic
@@ -196,6 +204,8 @@ type ReleaseStatus struct {
 	// +listType=atomic
 	// +kubebuilder:validation:MaxItems=64
 	RequiredObjects []RequiredObject `json:"requiredObjects,omitempty"`
+	// keptObjects lists the required objects that the operator has annotated so that Helm or Argo CD does not prune them.
+	KeptObjects []ObjectName `json:"keptObjects,omitempty" status:"internal"`
 	// formerReplicas has the last size of each workload that a switch has removed, by its name. If a rollback
 	// restores the workload, it gets this size again.
 	FormerReplicas map[string]int32 `json:"formerReplicas,omitempty" status:"internal"`
@@ -260,8 +270,16 @@ const (
 )
 
 // IsHalted reports whether the newest revision has stopped until a user acts. The active revision keeps serving.
-func (p Phase) IsHalted() bool {
-	return p == PhaseFailed || p == PhaseRejected || p == PhaseAborted || p == PhaseRolledBack
+func (p Phase) IsHalted() bool { return p.Outcome() != "" }
+
+// Outcome completes a sentence about the revision in a halted phase, such as "was rejected". It is empty for other phases.
+func (p Phase) Outcome() string { return outcomes[p] }
+
+var outcomes = map[Phase]string{
+	PhaseFailed:     "failed",
+	PhaseRejected:   "was rejected",
+	PhaseAborted:    "was aborted",
+	PhaseRolledBack: "was rolled back",
 }
 
 // RevisionStatus is a promoted revision of a Release. A ControllerRevision stores its content. The status has only
@@ -907,6 +925,33 @@ type RequiredObject struct {
 	// missing is true if the newest spec no longer names the object, and somebody has deleted it.
 	// +optional
 	Missing bool `json:"missing,omitempty"`
+}
+
+// ObjectName names an object in the Release's namespace.
+type ObjectName struct {
+	// kind is the kind of the object, such as ServiceAccount.
+	Kind string `json:"kind"`
+	// name is the name of the object.
+	Name string `json:"name"`
+}
+
+// String returns, for example, "ServiceAccount shop".
+func (n ObjectName) String() string { return n.Kind + " " + n.Name }
+
+// ReviewStatus describes the candidate to its approvers. Its texts are for people, and can change between versions.
+type ReviewStatus struct {
+	// approvers says whose approvals are missing. Unset if none is.
+	// +optional
+	Approvers string `json:"approvers,omitempty"`
+	// summary has the warnings, and then the changes to the active revision. It has no values except images.
+	// +listType=atomic
+	Summary []string `json:"summary"`
+	// toApprove is the kubectl command that approves the candidate.
+	ToApprove string `json:"toApprove"`
+	// toReject is the kubectl command that rejects the candidate.
+	ToReject string `json:"toReject"`
+	// toSeeFullDiff is a Bash command that prints all changes, with their values.
+	ToSeeFullDiff string `json:"toSeeFullDiff"`
 }
 
 // CandidateSize defines how many Pods a candidate should have.

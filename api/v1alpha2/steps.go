@@ -15,7 +15,7 @@ import (
 
 // Step is a task that runs once for each revision, after the approval and before the switch. An example is
 // the migration of a database. It must be safe to repeat, because Kubernetes can start a Pod twice.
-// +kubebuilder:validation:XValidation:rule="[has(self.command) || has(self.args), has(self.job) && has(self.job.template), has(self.jobRef)].exists_one(is, is)",message="a step needs either command or args, which run in the Pod template of a workload, or jobRef, which names a hook Job of your chart, or job.template"
+// +kubebuilder:validation:XValidation:rule="[has(self.command) || has(self.args), has(self.job) && has(self.job.template), has(self.jobRef)].exists_one(is, is)",message="a step needs either command or args, which run in the Pod template of a workload, or jobRef, which names a Job of your chart, or job.template"
 // +kubebuilder:validation:XValidation:rule="has(self.command) || has(self.args) || !has(self.workload) && !has(self.container) && !has(self.skipInitContainers)",message="workload, container and skipInitContainers need command or args: remove them, or remove job.template and jobRef"
 type Step struct {
 	// name identifies the step among the others.
@@ -24,9 +24,8 @@ type Step struct {
 	// +kubebuilder:validation:MaxLength=40
 	// +kubebuilder:validation:Pattern=`^[a-z0-9]([-a-z0-9]*[a-z0-9])?$`
 	Name string `json:"name"`
-	// jobRef names a Job that Helm or Argo CD runs as a hook. That Job then starts no Pod, and the step runs its
-	// template after the approval. Until the tool has sent the Job once, the step does not run. If unset, set command,
-	// args or job.template.
+	// jobRef names a Job of your manifests, which can be a Helm or Argo CD hook. That Job then starts no Pod, and the
+	// operator runs its template after the approval of each revision. If unset, set command, args or job.template.
 	// +optional
 	JobRef *HookRef `json:"jobRef,omitempty"`
 
@@ -64,7 +63,7 @@ type Step struct {
 	Job StepJob `json:"job,omitzero"`
 }
 
-// HookRef names a hook Job.
+// HookRef names a Job of the application's manifests.
 type HookRef struct {
 	// name is the name of the Job. If the end of that name changes with each upgrade, write a star for it, as in shop-migrate-*.
 	// +required
@@ -72,6 +71,10 @@ type HookRef struct {
 	// +kubebuilder:validation:MaxLength=63
 	// +kubebuilder:validation:Pattern=`^[a-z0-9][-.a-z0-9]*\*?$`
 	Name string `json:"name"`
+	// optional allows a promotion although the Job has never been created, for example a pre-upgrade hook at the
+	// first installation. Defaults to false, so a missing Job blocks the promotion.
+	// +optional
+	Optional bool `json:"optional,omitempty"`
 }
 
 // Matches reports whether a Job has the name. It is false for a nil HookRef.

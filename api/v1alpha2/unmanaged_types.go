@@ -111,20 +111,27 @@ type AdoptedPods struct {
 
 // UnmanagedWorkloadStatus is an object of the same chart or application as a Release that changes without its approval.
 type UnmanagedWorkloadStatus struct {
-	// kind is Deployment, StatefulSet, DaemonSet, CronJob, or Job for a hook. It can also be Role, RoleBinding,
+	// kind is Deployment, StatefulSet, DaemonSet, CronJob or Job. It can also be Role, RoleBinding,
 	// NetworkPolicy, or the kind of a route, such as Ingress.
 	Kind string `json:"kind"`
 
 	// name is the name of the object. It is empty if the state is Unread.
 	Name string `json:"name"`
 
-	// state says what has happened since the last promotion: Unchanged, Changed, Added or Removed, and for a hook Ran or Skipped.
+	// state says what has happened since the last promotion: Unchanged, Changed, Added or Removed, and for a Job Ran or Skipped.
 	// Unread means that the list can lack objects of this kind.
 	// Unset if that is unknown, such as before the first promotion.
 	// +optional
 	State UnmanagedWorkloadState `json:"state,omitempty"`
 
-	// hash identifies its Pod template or its rules. Unset for a hook.
+	// problem says why a route is broken. Unset if it is not.
+	// +optional
+	Problem string `json:"problem,omitempty"`
+
+	// backends lists the ports of the Release's Services to which a route leads, such as shop:80 or shop:http.
+	Backends []string `json:"backends,omitempty" status:"internal"`
+
+	// hash identifies its Pod template or its rules. Unset for a Job.
 	Hash string `json:"hash,omitempty" status:"internal"`
 
 	// promotedHash is the hash that it had at the last promotion. Unset if that is unknown.
@@ -145,8 +152,8 @@ const (
 	WorkloadRemoved   UnmanagedWorkloadState = "Removed"
 	// WorkloadUnread: the operator could not read or list all objects of a kind.
 	WorkloadUnread UnmanagedWorkloadState = "Unread"
-	// HookRan: the hook has run without an approval.
+	// HookRan: the Job has run without an approval.
 	HookRan UnmanagedWorkloadState = "Ran"
-	// HookSkipped: a policy refuses the Pods of the hook, and no step names it.
+	// HookSkipped: a policy denies the Pods of the Job, and no jobRef names it.
 	HookSkipped UnmanagedWorkloadState = "Skipped"
 )

@@ -219,7 +219,7 @@ spec:
       ? 'You cannot vote on Release ' + variables.name + ' yet, because its candidate has no digest: wait until kubectl get release ' +
       variables.name + ' -o wide shows one'
       : 'Your vote is not for the current candidate of Release ' + variables.name + ': review the current candidate first, with ' +
-      'kubectl countersign diff ' + variables.name + ' -n ' + request.namespace
+      'kubectl describe release ' + variables.name + ' -n ' + request.namespace
   - expression: >-
       !variables.votes.exists(v, v in variables.newAnnotations) || variables.status.?conditions.orValue([]).exists(c,
       c.type == 'Approved' && c.reason != 'NoPolicy')
@@ -279,9 +279,8 @@ spec:
       authorizer.group('countersign.dev').resource('releases')
       .namespace(request.namespace).name(variables.name).check('update').allowed()
     messageExpression: >-
-      'You may only vote on Release ' + variables.name + ' and pause it, not change it: to change it, ask for kubectl ' +
-      'create rolebinding release-authors -n ' + request.namespace + ' --clusterrole=release-author --user=' +
-      variables.user
+      'You can only approve, reject or pause Release ' + variables.name + ', and this request does none of that: to approve, ' +
+      'annotate it with approvals.countersign.dev/<name>=<digest>, as kubectl describe release ' + variables.name + ' shows'
   - expression: >-
       !variables.revisionChanged || variables.user.startsWith('system:') || variables.identified
     messageExpression: >-

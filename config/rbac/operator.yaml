@@ -74,10 +74,10 @@ rules:
 - apiGroups: [policy]
   resources: [poddisruptionbudgets]
   verbs: [list, watch, patch]
-# To warn if somebody has deleted what the active or the previous revision needs.
+# An annotation keeps Helm from pruning what the active revision needs. After the promotion, the operator deletes it in Helm's place.
 - apiGroups: [""]
   resources: [serviceaccounts, persistentvolumeclaims]
-  verbs: [get]
+  verbs: [get, patch, delete]
 - apiGroups: [batch]
   resources: [cronjobs]
   verbs: [get, list, watch, create, patch, delete]

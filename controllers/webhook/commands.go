@@ -5,9 +5,7 @@ package webhook
 
 import (
 	"context"
-	"path"
 	"slices"
-	"strings"
 	"time"
 
 	coordinationv1 "k8s.io/api/coordination/v1"
@@ -17,6 +15,7 @@ import (
 	"github.com/countersign/countersign/internal/approval"
 	"github.com/countersign/countersign/internal/approval/receipt"
 	"github.com/countersign/countersign/internal/text/wording"
+	"github.com/countersign/countersign/internal/workload/restart"
 )
 
 // command is an order that people give with an annotation, such as a rollback. The value of the
@@ -83,7 +82,7 @@ func (w *Webhook) admitCommands(ctx context.Context, r *request) error {
 		case isRemoved && !r.people.IsPerson(r.user) && r.old.Annotations[requesterKey] != r.user:
 			r.restoreAnnotation(cmd.key)
 			r.restoreAnnotation(requesterKey)
-			r.warn("Annotation %s was kept, because %s did not set it: to remove it, run %s",
+			r.warnOfKept("Annotation %s was kept, because %s did not set it: to remove it, run %s",
 				cmd.key, r.user, r.kubectlAnnotate(cmd.key+"-"))
 		case !has:
 			delete(r.annotations, requesterKey)
@@ -113,6 +112,9 @@ func (r *request) applySideEffects(key string) {
 		r.warnOfRollbackRisks()
 	case v1alpha2.RestartAnnotation:
 		status := &r.old.Status
+		if len(status.Active.Images) > 0 {
+			r.warn("%s", restart.KeepsDigests)
+		}
 		if status.Candidate != nil && !slices.Equal(status.Candidate.Config, status.Active.Config) {
 			r.warn("The new Pods get the approved ConfigMaps and Secrets. The changes to them take effect with the next promotion")
 		}
@@ -185,7 +187,7 @@ func (w *Webhook) checkCommand(ctx context.Context, r *request, cmd command, val
 		mayMeanReinstate := cmd.key == v1alpha2.RollbackAnnotation || cmd.key == v1alpha2.RetryAnnotation
 		if mayMeanReinstate && r.old.Status.RolledBack.MayBeReinstated(w.Now()) {
 			return refuse("Request", "%s\nIf the last rollback was a mistake, reinstate that version: %s",
-				whyNot, wording.PluginCommand(r.new, "reinstate"))
+				whyNot, r.kubectlAnnotate(v1alpha2.ReinstateAnnotation+"="+r.old.Status.RolledBack.Digest))
 		}
 		return refuse("Request", "%s\nDetails: %s", whyNot, r.kubectlDescribe())
 	}
@@ -205,19 +207,7 @@ func (w *Webhook) checkCommand(ctx context.Context, r *request, cmd command, val
 		return nil
 	}
 	return refuse("Request", "Your request does not match the current state of Release %s (%s).%s\n"+
-		"Check the Release. If you still want this, run: %s", r.new.Name, cmd.key, cmd.formHint, r.commandFor(cmd.key, validValue))
-}
-
-// commandFor returns the shortest command that gives the annotation of a command its valid value.
-func (r *request) commandFor(key, validValue string) string {
-	verb := path.Base(key) // the annotations have the names of the plugin's commands
-	switch {
-	case key == v1alpha2.LeaveAnnotation: // the command of the plugin does more than this annotation
-		return r.kubectlAnnotate(key + "=" + validValue)
-	case strings.HasPrefix(validValue, v1alpha2.IrreversiblePrefix):
-		return wording.PluginCommand(r.new, verb, "--irreversible")
-	}
-	return wording.PluginCommand(r.new, verb)
+		"Check the Release. If you still want this, run: %s", r.new.Name, cmd.key, cmd.formHint, r.kubectlAnnotate(cmd.key+"="+validValue))
 }
 
 // checkEligibility is for the commands that overrule the safety net. It refuses authors, and people whom no policy names.

@@ -43,7 +43,7 @@ func (r *request) removeCommentsOfEarlierVotes() {
 		if hasComment && comment == oldComment && !r.removesAnnotation(v1alpha2.VotePrefix+slot) {
 			delete(r.annotations, key)
 			r.warn("The comment on your earlier vote was removed. To comment on this vote: %s",
-				wording.PluginCommand(r.new, "comment", "-m", "TEXT"))
+				r.kubectlAnnotate(key+"=TEXT"))
 		}
 	}
 }
@@ -58,7 +58,7 @@ func (w *Webhook) keepCommentOfOthers(r *request, slot, voter string) {
 	}
 	if voter != r.user || r.checkPerson("vote") != nil {
 		r.restoreAnnotation(v1alpha2.CommentPrefix + slot)
-		r.warn("The comment on vote %q was kept, because only %s can remove it, with their own credentials",
+		r.warnOfKept("The comment on vote %q was kept, because only %s can remove it, with their own credentials",
 			slot, cmp.Or(voter, unknownOwner))
 	}
 }
@@ -73,10 +73,10 @@ func (w *Webhook) checkComment(r *request, slot, voter string) error {
 			"Remove the annotations %s* from the manifest.", v1alpha2.CommentPrefix)
 	case voter == "":
 		return refuse("Comment", "You can comment only on your own vote, and there is no vote %q.\n"+
-			"Vote first: %s", slot, wording.PluginCommand(r.new, "approve"))
+			"Vote first: %s", slot, r.kubectlStatement(w.voteKind()))
 	case voter != r.user:
 		return refuse("Comment", "You can comment only on your own vote, and the vote %q belongs to %s.\nComment on your own vote: %s",
-			slot, voter, wording.PluginCommand(r.new, "comment", "-m", "TEXT"))
+			slot, voter, r.kubectlAnnotate(v1alpha2.CommentPrefix+"$USER=TEXT"))
 	}
 	if err := r.checkPerson("vote"); err != nil {
 		return err

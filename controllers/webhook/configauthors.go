@@ -37,9 +37,9 @@ type ConfigWebhook struct {
 	// OperatorUser is the username of the operator.
 	OperatorUser string
 
-	// live finds the Release that uses an object, and announcer says what a change causes. Without live, nothing is announced.
-	live      client.Reader
-	announcer announcer
+	// live finds the Releases that use an object, for a warning. It can be nil.
+	live   client.Reader
+	people identity.Rule
 }
 
 // Handle reviews one request. If it cannot sign a change, it removes the earlier receipt. That receipt
@@ -54,8 +54,8 @@ func (w *ConfigWebhook) Handle(ctx context.Context, req admission.Request) admis
 	patch, err := patchWithReceipt(sent, editableCopy(sent.GetAnnotations()), receiptText, err)
 	response := admission.Patched("", patch...)
 	dataChanged := receiptText != stored.GetAnnotations()[v1alpha2.ConfigAuthorsAnnotation]
-	if err == nil && dataChanged {
-		response = response.WithWarnings(w.announceConfigChange(ctx, req, sent)...)
+	if err == nil {
+		response = response.WithWarnings(w.warnIfDataIsNotServing(ctx, req, sent, dataChanged)...)
 	}
 	return allowConfig(ctx, req, response, err)
 }

@@ -11,7 +11,6 @@ import (
 	"fmt"
 	"time"
 
-	utilcache "k8s.io/apimachinery/pkg/util/cache"
 	"k8s.io/apimachinery/pkg/util/validation"
 
 	"gomodules.xyz/jsonpatch/v2"
@@ -32,6 +31,7 @@ import (
 	"github.com/countersign/countersign/internal/revision/resolved"
 	"github.com/countersign/countersign/internal/server/memsize"
 	"github.com/countersign/countersign/internal/workload/mirror"
+	"github.com/countersign/countersign/internal/workload/restart"
 )
 
 // DeploymentPath is the URL path of the webhook for Deployments and CronJobs.
@@ -54,11 +54,6 @@ type DeploymentWebhook struct {
 	Cluster      string
 	OperatorUser string
 	Now          func() time.Time
-	// People says which users are people.
-	People identity.Rule
-
-	// recentApplies is that of the Webhook. It can be nil.
-	recentApplies *utilcache.LRUExpireCache
 }
 
 // Handle reviews one request. If it cannot sign a change, it removes the earlier receipt, as ConfigWebhook does.
@@ -112,13 +107,15 @@ func (w *DeploymentWebhook) Handle(ctx context.Context, req admission.Request) a
 		return allowConfig(ctx, req, response, errors.Join(err, lookupErr))
 	}
 
+	response.Patches = append(response.Patches, rebaseManifest(req, stored, sent)...)
+
 	// Tell the user why the request does not have its usual effect.
 	releaseKey := client.ObjectKey{Namespace: req.Namespace, Name: release}
 	triesToResume := ref.Kind == v1alpha2.Deployment && len(pausePatch) > 0 && pauseFieldOf(stored).isSet
-	if triesToResume && !contentChanged {
+	if triesToResume && !contentChanged && !isApply(req) {
 		response = response.WithWarnings(staysPausedWarning(req.Name, releaseKey))
 	}
-	if contentChanged {
+	if contentChanged || isApply(req) {
 		warnings, err := w.warnOfSource(ctx, req, releaseKey, stored, sent)
 		response = response.WithWarnings(warnings...)
 		lookupErr = errors.Join(lookupErr, err)
@@ -129,12 +126,12 @@ func (w *DeploymentWebhook) Handle(ctx context.Context, req admission.Request) a
 	return allowConfig(ctx, req, response, errors.Join(err, lookupErr))
 }
 
-// staysPausedWarning is for a user who resumes a Deployment in spec.workloads. kubectl rollout restart refuses a paused
+// staysPausedWarning is for a user who resumes a Deployment in spec.workloads. kubectl rollout restart rejects a paused
 // Deployment, and tells people to do that.
 func staysPausedWarning(deployment string, release client.ObjectKey) string {
 	return fmt.Sprintf("Deployment %s stays paused, because Release %s runs its template after approval. "+
-		"To roll back: kubectl countersign rollback %[2]s -n %[3]s. To restart its Pods: kubectl countersign restart %[2]s -n %[3]s",
-		deployment, release.Name, release.Namespace)
+		"To restart the Pods: kubectl rollout restart deployment -n %s -l %s=%[2]s. %[5]s",
+		deployment, release.Name, release.Namespace, v1alpha2.ReleaseLabel, restart.KeepsDigests)
 }
 
 // formerReleaseOf returns the deleted Release because of which an object starts no Pods, or an empty string.
@@ -289,9 +286,5 @@ func clientSideApplySuspends(sent *batchv1.CronJob, stored client.Object) bool {
 
 // patchesNothing reports whether kubectl patch leaves an object as it is. Admission does not see the patch itself.
 func patchesNothing(req admission.Request, sent, stored client.Object) bool {
-	var options metav1.UpdateOptions
-	if err := json.Unmarshal(req.Options.Raw, &options); err != nil {
-		return false
-	}
-	return options.FieldManager == "kubectl-patch" && equality.Semantic.DeepEqual(sent, stored)
+	return fieldManagerOf(req) == "kubectl-patch" && equality.Semantic.DeepEqual(sent, stored)
 }

@@ -4,130 +4,99 @@
 package webhook
 
 import (
-	"context"
 	"regexp"
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	admissionv1 "k8s.io/api/admission/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	utilcache "k8s.io/apimachinery/pkg/util/cache"
-	"sigs.k8s.io/controller-runtime/pkg/client"
-	"sigs.k8s.io/controller-runtime/pkg/client/fake"
-	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 	"sigs.k8s.io/controller-runtime/pkg/webhook/admission"
 
 	"github.com/countersign/countersign/api/v1alpha2"
+	"github.com/countersign/countersign/internal/approval"
 )
 
 // withoutEffect removes the sentence that each change of a revision gets. TestEffectOfAWrite is about that sentence.
 func withoutEffect(warnings []string) []string {
-	return slices.DeleteFunc(slices.Clone(warnings), func(warning string) bool {
-		return regexp.MustCompile(`^(Users do not get this change yet|This starts nothing|This change waits|Release shop rolls back|Release shop already runs)`).MatchString(warning)
-	})
+	effect := regexp.MustCompile(`^(This change does not serve yet|This repeats content|Release shop still serves)`)
+	return slices.DeleteFunc(slices.Clone(warnings), effect.MatchString)
 }
 
-// changeTo returns a change that makes an object of Release shop equal to a version. v2 is active, and has replaced v1.
-func changeTo(version, user string, changes ...func(*v1alpha2.Release)) objectChange {
-	rel := manifest()
-	rel.Namespace = "shop"
-	rel.Status.Active = &v1alpha2.ActiveStatus{RevisionStatus: v1alpha2.RevisionStatus{Version: "v2", ObservationSeconds: 600}, CompletionTime: &metav1.Time{}}
-	rel.Status.Previous = &v1alpha2.PreviousStatus{RevisionStatus: v1alpha2.RevisionStatus{Version: "v1"}}
-	for _, change := range changes {
-		change(rel)
-	}
-	return objectChange{
-		req:      admission.Request{AdmissionRequest: admissionv1.AdmissionRequest{Name: "shop", UserInfo: person(user)}},
-		release:  rel,
-		isPartOf: func(revision *v1alpha2.RevisionStatus) bool { return revision.Version == version },
-	}
-}
-
+// In each case, v2 is active and has replaced v1, and a write makes one object equal to a version.
 func TestEffectOfAWrite(t *testing.T) {
-	observing := func(rel *v1alpha2.Release) {
-		rel.Status.Active.CompletionTime, rel.Status.Active.ObservedSeconds = nil, 300
+	type setup func(*v1alpha2.Release, *v1alpha2.ApprovalPolicy)
+	unchanged := func(*v1alpha2.Release, *v1alpha2.ApprovalPolicy) {}
+	stopped := func(phase v1alpha2.Phase) setup {
+		return func(rel *v1alpha2.Release, _ *v1alpha2.ApprovalPolicy) {
+			rel.Status.Phase = phase
+			rel.Status.Candidate = &v1alpha2.CandidateStatus{Version: "v3", SpecHash: "v3"}
+		}
 	}
+	const (
+		waits       = "This change does not serve yet: Release shop still serves v2. "
+		startsEarly = waits + "New Pods start before the approval, without traffic. Details: kubectl describe release shop -n shop"
+		startsLate  = waits + "No new Pod starts before the approval"
+	)
 	for name, c := range map[string]struct {
-		change objectChange
-		want   string
+		version string
+		setup   setup
+		want    string
 	}{
-		"a new version":            {changeTo("v3", dev), "makes it a candidate, which needs at least 2 approvals. This command does not wait for the promotion. To wait: kubectl countersign wait shop -n shop"},
-		"by a pipeline":            {changeTo("v3", bot), "which needs at least 3 approvals."},
-		"the active version":       {changeTo("v2", dev), "Release shop already runs this in v2"},
-		"the previous version":     {changeTo("v1", dev, observing), "rolls back to v1 without approval"},
-		"a second rollback":        {changeTo("v1", dev, func(rel *v1alpha2.Release) { rel.Status.Previous = nil }), "needs at least 2 approvals"},
-		"past an irreversible one": {changeTo("v1", dev, func(rel *v1alpha2.Release) { rel.Status.Active.Irreversible = true }), "needs at least 2 approvals"},
-		"to one that failed":       {changeTo("v1", dev, func(rel *v1alpha2.Release) { rel.Status.Previous.Failed = true }), "needs at least 2 approvals"},
-		"during an observation":    {changeTo("v3", dev, observing), "waits while Release shop observes v2. If v2 is broken, roll back first"},
-		"a paused Release":         {changeTo("v3", dev, func(rel *v1alpha2.Release) { rel.Spec.Paused = true }), "is paused. To continue"},
+		"a new version":        {"v3", unchanged, startsEarly},
+		"the active version":   {"v2", unchanged, ""},
+		"the previous version": {"v1", unchanged, "Release shop still serves v2, and rolls back without approval once all its objects match v1"},
+		"a failed version":     {"v3", stopped(v1alpha2.PhaseFailed), "This repeats content of v3, which failed. Release shop still serves v2"},
+		"a rejected version":   {"v3", stopped(v1alpha2.PhaseRejected), "This repeats content of v3, which was rejected"},
+		"an aborted version":   {"v3", stopped(v1alpha2.PhaseAborted), "This repeats content of v3, which was aborted"},
+		"a fix":                {"v4", stopped(v1alpha2.PhaseFailed), startsEarly},
+		"a rolled-back version": {"v3", func(rel *v1alpha2.Release, _ *v1alpha2.ApprovalPolicy) {
+			rel.Status.RolledBack = &v1alpha2.RolledBackStatus{RevisionStatus: v1alpha2.RevisionStatus{Version: "v3", SpecHash: "v3"}}
+		}, "This repeats content of v3, which was rolled back"},
+		"a first version": {"v1", func(rel *v1alpha2.Release, _ *v1alpha2.ApprovalPolicy) {
+			rel.Status = v1alpha2.ReleaseStatus{}
+		}, "This change does not serve yet: Release shop needs its first promotion"},
+		"a second rollback":        {"v1", func(rel *v1alpha2.Release, _ *v1alpha2.ApprovalPolicy) { rel.Status.Previous = nil }, startsEarly},
+		"past an irreversible one": {"v1", func(rel *v1alpha2.Release, _ *v1alpha2.ApprovalPolicy) { rel.Status.Active.Irreversible = true }, startsEarly},
+		"to one that failed":       {"v1", func(rel *v1alpha2.Release, _ *v1alpha2.ApprovalPolicy) { rel.Status.Previous.Failed = true }, startsEarly},
+		"without previews":         {"v3", func(rel *v1alpha2.Release, _ *v1alpha2.ApprovalPolicy) { rel.Spec.PreviewReplicas = new(int32(0)) }, startsLate},
+		"without colors":           {"v3", func(rel *v1alpha2.Release, _ *v1alpha2.ApprovalPolicy) { rel.Spec.Services = nil }, startsLate},
+		"under a strict policy": {"v3", func(_ *v1alpha2.Release, policy *v1alpha2.ApprovalPolicy) {
+			policy.Spec.Requirements.Start = v1alpha2.StartAfterApproval
+		}, startsLate},
+		"without a policy": {"v3", func(_ *v1alpha2.Release, policy *v1alpha2.ApprovalPolicy) {
+			policy.Spec.Namespaces = []string{"other"}
+		}, waits + "No ApprovalPolicy covers this namespace"},
+		"during an observation": {"v3", func(rel *v1alpha2.Release, _ *v1alpha2.ApprovalPolicy) {
+			rel.Status.Phase = v1alpha2.PhaseObserving
+		}, waits + "New Pods start before the approval, without traffic. They wait until the observation ends"},
+		"a paused Release": {"v3", func(rel *v1alpha2.Release, _ *v1alpha2.ApprovalPolicy) { rel.Spec.Paused = true }, waits + "The Release is paused"},
 	} {
-		got, err := webhook(t, prod()).newAnnouncer().announce(t.Context(), c.change)
-		if err != nil || len(got) != 1 || !strings.Contains(got[0], c.want) {
-			t.Errorf("%s: got %q and %v, want %q", name, got, err, c.want)
+		rel := manifest()
+		rel.Namespace = "shop"
+		rel.Status.Active = &v1alpha2.ActiveStatus{RevisionStatus: v1alpha2.RevisionStatus{Version: "v2", SpecHash: "v2"}}
+		rel.Status.Previous = &v1alpha2.PreviousStatus{RevisionStatus: v1alpha2.RevisionStatus{Version: "v1", SpecHash: "v1"}}
+		policy := v1alpha2.ApprovalPolicy{Spec: v1alpha2.ApprovalPolicySpec{
+			Namespaces: []string{"shop"},
+			Rules:      []v1alpha2.ApprovalRule{{Name: "qa", RequiredApprovals: 1, Groups: []string{"qa"}}},
+		}}
+		c.setup(rel, &policy)
+		policies := approval.Applicable([]v1alpha2.ApprovalPolicy{policy}, "shop")
+		got := warnIfNotServing(rel, policies, func(revision *v1alpha2.RevisionStatus) bool { return revision.SpecHash == c.version })
+		if text := strings.Join(got, ""); !strings.HasPrefix(text, c.want) || len(got) != min(1, len(c.want)) {
+			t.Errorf("%s: got %q, want %q", name, got, c.want)
 		}
 	}
 }
 
-func TestAnApplyOfSeveralObjectsGetsOneLine(t *testing.T) {
-	w := webhook(t, prod())
-	w.recentApplies = utilcache.NewLRUExpireCache(maxRecent)
-	for i, step := range []struct {
-		user, object, version string
-		lines                 int
-	}{
-		{dev, "shop", "v3", 1},
-		{dev, "shop-mail", "v3", 0},
-		{dev, "shop", "v3", 1},
-		{qa, "shop-mail", "v3", 1},
-		{dev, "shop-mail", "v1", 1},
-	} {
-		change := changeTo(step.version, step.user)
-		change.req.Name = step.object
-		if got, _ := w.newAnnouncer().announce(t.Context(), change); len(got) != step.lines {
-			t.Errorf("write %d gets %q, want %d lines", i+1, got, step.lines)
-		}
+func TestOnlyAManifestGetsTheCurrentResourceVersion(t *testing.T) {
+	stored := &metav1.ObjectMeta{UID: "uid", ResourceVersion: "2"}
+	update := admission.Request{AdmissionRequest: admissionv1.AdmissionRequest{Operation: admissionv1.Update}}
+	if patch := rebaseManifest(update, stored, &metav1.ObjectMeta{ResourceVersion: "1"}); len(patch) != 1 || patch[0].Value != "2" {
+		t.Errorf("an outdated manifest gets the patch %v", patch)
 	}
-}
-
-func TestASecondProcessDoesNotRepeatTheLine(t *testing.T) {
-	for name, c := range map[string]struct {
-		author, changed string
-		age             time.Duration
-		lines           int
-	}{
-		"the same apply":   {dev, "shop-mail", time.Second, 0},
-		"an earlier apply": {dev, "shop-mail", time.Minute, 1},
-		"another person":   {qa, "shop-mail", time.Second, 1},
-		"the same object":  {dev, "shop", time.Second, 1},
-	} {
-		w := webhook(t, prod())
-		w.recentApplies = utilcache.NewLRUExpireCache(maxRecent)
-		change := changeTo("v3", dev)
-		change.req.Kind.Kind, change.req.Name = "Deployment", "shop"
-		status := &change.release.Status
-		status.Active.Sources = []v1alpha2.Source{{ConfigRef: v1alpha2.ConfigRef{Kind: v1alpha2.Deployment, Name: c.changed}}}
-		status.Candidate = &v1alpha2.CandidateStatus{SpecHash: status.Active.SpecHash, Authors: []string{c.author}, StartTime: metav1.NewTime(time.Now().Add(-c.age))}
-		if got, _ := w.newAnnouncer().announce(t.Context(), change); len(got) != c.lines {
-			t.Errorf("%s gets %q, want %d lines", name, got, c.lines)
-		}
-	}
-}
-
-func TestAWriteThatTheOperatorHasNotSeenWasAnnounced(t *testing.T) {
-	for age, want := range map[time.Duration]bool{time.Second: true, time.Minute: false} {
-		change := changeTo("v3", dev)
-		change.release.Status.Candidate = nil
-		change.release.Status.Active.Sources = []v1alpha2.Source{{ConfigRef: v1alpha2.ConfigRef{Kind: v1alpha2.Deployment, Name: "mail"}, Hash: "old"}}
-		get := func(_ context.Context, _ client.WithWatch, _ client.ObjectKey, o client.Object, _ ...client.GetOption) error {
-			o.SetManagedFields([]metav1.ManagedFieldsEntry{{Time: &metav1.Time{Time: time.Now().Add(-age)}}})
-			return nil
-		}
-		a := announcer{live: fake.NewClientBuilder().WithInterceptorFuncs(interceptor.Funcs{Get: get}).Build()}
-		if got := a.followsUnseenWrite(t.Context(), change); got != want {
-			t.Errorf("after %s, got %t", age, got)
-		}
+	if patch := rebaseManifest(update, stored, &metav1.ObjectMeta{UID: "uid", ResourceVersion: "1"}); patch != nil {
+		t.Errorf("an outdated edit loses its conflict: %v", patch)
 	}
 }
 

@@ -5,17 +5,40 @@ package webhook
 
 import (
 	"context"
+	"fmt"
 	"slices"
 
 	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/countersign/countersign/api/v1alpha2"
+	"github.com/countersign/countersign/internal/revision/resolved"
+	"github.com/countersign/countersign/internal/rollout/world"
 	"github.com/countersign/countersign/internal/server/paging"
 	"github.com/countersign/countersign/internal/text/wording"
 	"github.com/countersign/countersign/internal/workload/application"
 	"github.com/countersign/countersign/internal/workload/pruning"
 )
+
+// keptObjectWarnings names the objects that a template stops using, and that package pruning keeps. See warnOfKeptServices.
+func keptObjectWarnings(rel *v1alpha2.Release, before, after resolved.Spec) []string {
+	var kept []string
+	for _, object := range rel.Status.KeptObjects {
+		if slices.Contains(world.ObjectsThatPodsNeed(before), object) && !slices.Contains(world.ObjectsThatPodsNeed(after), object) {
+			kept = append(kept, object.String())
+		}
+	}
+	return describeKept(rel, kept)
+}
+
+func describeKept(rel *v1alpha2.Release, objects []string) []string {
+	if len(objects) == 0 {
+		return nil
+	}
+	return []string{fmt.Sprintf("Release %s keeps %s at least until this change is promoted. "+
+		"To undo the change with Helm 3, upgrade to the earlier version: helm rollback can fail on a kept object",
+		rel.Name, wording.Few(objects, 4))}
+}
 
 // warnOfKeptServices names the Services that a Release stops listing, and that package pruning prevents Helm from deleting.
 //
@@ -47,10 +70,6 @@ func (w *Webhook) warnOfKeptServices(ctx context.Context, r *request) error {
 			kept = append(kept, "Service "+svc.Name)
 		}
 	}
-	if len(kept) > 0 {
-		r.warn("Release %s keeps %s at least until this change is promoted. "+
-			"To undo the change with Helm 3, upgrade to the earlier version: helm rollback can fail on a kept Service",
-			r.new.Name, wording.Few(kept, 4))
-	}
+	r.warnings = append(r.warnings, describeKept(r.new, kept)...)
 	return nil
 }

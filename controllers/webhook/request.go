@@ -183,7 +183,7 @@ func (r *request) changesAnnotation(key string) bool {
 func (r *request) protectAnnotation(key string) {
 	if r.changesAnnotation(key) {
 		r.restoreAnnotation(key)
-		r.warn("Annotation %s was kept, because only Countersign may change it", key)
+		r.warnOfKept("Annotation %s was kept, because only Countersign may change it", key)
 	}
 }
 
@@ -207,24 +207,27 @@ func (r *request) warn(format string, args ...any) {
 	r.warnings = append(r.warnings, fmt.Sprintf(format, args...))
 }
 
+// warnOfKept is warn for a restored annotation. A tool that replaces the Release drops each annotation that its manifest lacks, and
+// its user has asked for none of that.
+func (r *request) warnOfKept(format string, args ...any) {
+	if !replacesWithManifest(r.req, r.new) {
+		r.warn(format, args...)
+	}
+}
+
 // kubectlAnnotate returns the command that sets an annotation of the Release.
 func (r *request) kubectlAnnotate(assignment string) string {
-	return fmt.Sprintf("kubectl annotate release %s -n %s --overwrite %s", r.new.Name, r.new.Namespace, assignment)
+	return wording.AnnotateCommand(r.new, assignment)
 }
 
 // kubectlDescribe returns the command that shows the Release.
 func (r *request) kubectlDescribe() string {
-	return fmt.Sprintf("kubectl describe release %s -n %s", r.new.Name, r.new.Namespace)
+	return wording.DescribeCommand(r.new)
 }
 
 // kubectlGetWide returns the command that shows the digest of the candidate.
 func (r *request) kubectlGetWide() string {
 	return fmt.Sprintf("kubectl get release %s -n %s -o wide", r.new.Name, r.new.Namespace)
-}
-
-// kubectlDiff returns the command that shows the changes of the candidate, with its digest.
-func (r *request) kubectlDiff() string {
-	return wording.PluginCommand(r.new, "diff")
 }
 
 // maxFirstLine is the longest first line of a refusal.

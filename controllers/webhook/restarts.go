@@ -7,7 +7,6 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"slices"
 	"time"
 
@@ -73,7 +72,7 @@ func (w *RestartWebhook) Handle(ctx context.Context, req admission.Request) admi
 
 	operations := patchAnnotations(sent.Annotations, annotations)
 	operations = append(operations, jsonpatch.NewOperation("replace", "/spec/template", storedJSON.Spec.Template))
-	warning := fmt.Sprintf("The template of Deployment %s stays as it was. Countersign restarts the approved Pods instead", req.Name)
+	const warning = "Countersign restarts the approved Pods, and leaves the template unchanged. " + restart.KeepsDigests
 	return allowConfig(ctx, req, admission.Patched("", operations...).WithWarnings(warning), nil)
 }
 

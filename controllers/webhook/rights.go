@@ -142,6 +142,10 @@ func (w *Webhook) checkOnlyVotesOrMayUpdate(ctx context.Context, r *request) err
 	if err != nil || allowed {
 		return err
 	}
+	if !r.revisionChanged && !isApply(r.req) { // Approvers often guess the annotation, and must not become authors for that.
+		return refuse("Role", "You can only approve, reject or pause Release %s, and this request does none of that.\n%s",
+			r.new.Name, r.explainVoteSyntax())
+	}
 	return refuse("Role", "You may only vote on Release %s and pause it, not change it.\n"+
 		"To change it, ask for: kubectl create rolebinding release-authors -n %s --clusterrole=release-author --user=%s",
 		r.new.Name, r.new.Namespace, r.user)

@@ -10,6 +10,8 @@ import (
 	"fmt"
 	"maps"
 	"reflect"
+	"slices"
+	"strings"
 
 	"gomodules.xyz/jsonpatch/v2"
 	appsv1 "k8s.io/api/apps/v1"
@@ -62,15 +64,48 @@ func (w ServiceWebhook) Handle(ctx context.Context, req admission.Request) admis
 	admitted := servicespec.Admit(&stored, &sent, options.FieldManager)
 	err = w.signRoute(ctx, req, &stored, admitted)
 
-	response := admission.Patched("", patchService(&sent, admitted.Service)...)
+	response := admission.Patched("", append(patchService(&sent, admitted.Service), rebaseManifest(req, &stored, &sent)...)...)
 	if admitted.OldPortsHash != admitted.NewPortsHash && servicespec.WaitingPorts(admitted.Service) != nil {
-		response = response.WithWarnings("Service " + req.Name + " gets its new ports with the next promotion of Release " + release)
+		response = response.WithWarnings(w.describeWaitingPorts(ctx, admitted.Service, release))
 	}
 	if fields := servicespec.FieldsThatChangeAtOnce(&stored, admitted.Service); len(fields) > 0 {
 		response = response.WithWarnings(fmt.Sprintf("Service %s gets its new %s at once, and a rollback of Release %s does not undo that",
 			req.Name, wording.Few(fields, 3), release))
 	}
 	return allowConfig(ctx, req, response, err)
+}
+
+// describeWaitingPorts also names the routes that break if the same apply gives them a port that the Service lacks until then.
+func (w ServiceWebhook) describeWaitingPorts(ctx context.Context, svc *corev1.Service, release string) string {
+	warning := "Service " + svc.Name + " gets its new ports with the next promotion of Release " + release
+	var missing []string
+	for _, port := range servicespec.WaitingPorts(svc).WithDefaults() {
+		if !slices.ContainsFunc(svc.Spec.Ports, func(p corev1.ServicePort) bool { return p.Port == port.Port }) {
+			missing = append(missing, fmt.Sprint("port ", port.Port))
+		}
+		if port.Name != "" && !slices.ContainsFunc(svc.Spec.Ports, func(p corev1.ServicePort) bool { return p.Name == port.Name }) {
+			missing = append(missing, "port "+port.Name)
+		}
+	}
+	if len(missing) == 0 {
+		return warning
+	}
+
+	ctx, cancel := forOptionalReads(ctx, apiServerTimeout/2)
+	defer cancel()
+	rel := &v1alpha2.Release{}
+	_ = w.Live.Get(ctx, client.ObjectKey{Namespace: svc.Namespace, Name: release}, rel) // without it, the warning names no route
+	var routes []string
+	for _, route := range rel.Status.UnmanagedWorkloads {
+		if slices.ContainsFunc(route.Backends, func(backend string) bool { return strings.HasPrefix(backend, svc.Name+":") }) {
+			routes = append(routes, route.Kind+" "+route.Name)
+		}
+	}
+	warning += ". Until then, a route to " + wording.Few(missing, 3) + " is broken"
+	if len(routes) > 0 {
+		warning += ", so check " + wording.Few(routes, 4)
+	}
+	return warning + ". To avoid that, refer to the port by a name that both revisions have"
 }
 
 // handleUnownedService reviews the creation of a Service, or the change of a Service that no Release owns.

@@ -21,21 +21,21 @@ type statementKind struct {
 	receipt.Kind
 	// verb completes the sentence "You cannot ...".
 	verb string
-	// command is the command of the plugin that makes such a statement, followed by its flags.
-	command []string
+	// syntax is the value of the annotation, with placeholders.
+	syntax string
 	// admit refuses a statement that the user cannot make. Otherwise it adds the user's groups and permissions.
 	admit func(context.Context, *request, *receipt.Statement) error
 }
 
 func (w *Webhook) voteKind() statementKind {
-	return statementKind{receipt.Vote, "vote", []string{"approve"}, w.admitVote}
+	return statementKind{receipt.Vote, "vote", "DIGEST", w.admitVote}
 }
 
 func (w *Webhook) statementKinds() []statementKind {
 	return []statementKind{
 		w.voteKind(),
-		{receipt.BreakGlass, "use break-glass", []string{"break-glass", "--ticket", "TICKET", "--reason", "REASON"}, w.admitBreakGlass},
-		{receipt.BreakGlassReview, "review a break-glass", []string{"review"}, w.admitReview},
+		{receipt.BreakGlass, "use break-glass", "'DIGEST;TICKET;REASON'", w.admitBreakGlass},
+		{receipt.BreakGlassReview, "review a break-glass", "'ID;VERDICT;COMMENT'", w.admitReview},
 	}
 }
 
@@ -63,6 +63,9 @@ func (w *Webhook) signStatement(ctx context.Context, r *request) error {
 	switch {
 	case len(slots) == 0:
 		r.warnOfUncountedVote()
+		if r.guessesApproval() {
+			r.warn("This annotation approves nothing. %s", r.explainVoteSyntax())
+		}
 		return nil
 	case len(slots) > 1:
 		return refuse("OneVote", "You can send only one vote, break-glass or review in a request, not %d (%s).\n"+
@@ -95,7 +98,7 @@ func (w *Webhook) keepStatements(r *request, k statementKind) (own []string) {
 			own = append(own, slot)
 		case owner != "" && !w.operatorRemovesObsolete(r, k.Kind, slot):
 			r.restoreAnnotation(key)
-			r.warn("The %s %q was kept, because %s", k.Noun, slot, r.explainWhoCanWithdraw(key, owner))
+			r.warnOfKept("The %s %q was kept, because %s", k.Noun, slot, r.explainWhoCanWithdraw(key, owner))
 		}
 	}
 	return own
@@ -103,9 +106,6 @@ func (w *Webhook) keepStatements(r *request, k statementKind) (own []string) {
 
 func (r *request) explainWhoCanWithdraw(key, owner string) string {
 	command := r.kubectlAnnotate(key + "-")
-	if strings.HasPrefix(key, v1alpha2.VotePrefix) {
-		command = wording.PluginCommand(r.new, "withdraw")
-	}
 	switch owner {
 	case unknownOwner:
 		return "its receipt names no user, so nobody can withdraw it, and it does not count"
@@ -126,7 +126,7 @@ func (w *Webhook) keepReceipts(r *request, k statementKind, own []string) error 
 		case slices.Contains(own, slot) || w.operatorRemovesObsolete(r, k.Kind, slot):
 		case r.removesAnnotation(key):
 			r.restoreAnnotation(key)
-			r.warn("Receipt %s was kept, because only Countersign may change it", key)
+			r.warnOfKept("Receipt %s was kept, because only Countersign may change it", key)
 		default:
 			return refuse("Receipt", "You cannot write %s: only Countersign may.\n"+
 				"To %s, run: %s", key, k.verb, r.kubectlStatement(k))
@@ -177,13 +177,13 @@ func (w *Webhook) makeStatement(ctx context.Context, r *request, k statementKind
 	s, parseErr := k.Parse(r.new.Annotations[k.Prefix+slot])
 	s.Slot = slot
 	if s.Decision == receipt.Reject {
-		k.command = []string{"reject"}
+		k.syntax = v1alpha2.RejectPrefix + k.syntax
 	}
 	if err := r.checkSlot(k, s); err != nil {
 		return err
 	}
 	if why, isMalformed := errors.AsType[approval.Explanation](parseErr); isMalformed {
-		advice := "Review the candidate, and use the digest that you see there: " + r.kubectlDiff()
+		advice := r.explainVoteSyntax()
 		if k.Prefix == receipt.BreakGlass.Prefix { // its value has more parts than the digest
 			advice = "Run: " + r.kubectlStatement(k)
 		}
@@ -203,14 +203,14 @@ func (w *Webhook) makeStatement(ctx context.Context, r *request, k statementKind
 func (r *request) checkSlot(k statementKind, s receipt.Statement) error {
 	if owner := r.slotOwner(k.Kind, s.Slot); owner != "" && owner != r.user {
 		return refuse("Slot", "The %s %q belongs to %s.\n"+
-			"Use your own name in the annotation, or run: %s", k.Noun, s.Slot, owner, r.kubectlStatement(k))
+			"Use your own name in the annotation: %s", k.Noun, s.Slot, owner, r.kubectlStatement(k))
 	}
 	others := slices.DeleteFunc(receipt.Slots(r.old.Annotations, k.ReceiptPrefix), func(slot string) bool { return slot == s.Slot })
 	for _, other := range others {
 		otherSubject := k.SlotPerSubject && approval.IsObsoleteReceipt(r.old.Annotations[k.ReceiptPrefix+other], s.Summary())
 		if r.slotOwner(k.Kind, other) == r.user && !otherSubject {
 			return refuse("SecondSlot", "You already have the %s %q, and each person has only one.\n"+
-				"To change it, run: %s", k.Noun, other, r.kubectlStatement(k))
+				"To change it, run: %s", k.Noun, other, r.kubectlAnnotate(k.Prefix+other+"="+k.syntax))
 		}
 	}
 	if len(others) >= k.MaxSlots {
@@ -262,9 +262,9 @@ func ownerOf(receiptText string, has bool) string {
 }
 
 // kubectlStatement returns the command that makes a statement. It has no digest, because people paste such commands, and would
-// approve a revision that they have never seen. Without a digest, the plugin shows the changes first.
+// approve a revision that they have never seen.
 func (r *request) kubectlStatement(k statementKind) string {
-	return wording.PluginCommand(r.new, k.command[0], k.command[1:]...)
+	return r.kubectlAnnotate(k.Prefix + "$USER=" + k.syntax)
 }
 
 // checkDigest refuses a statement on another digest than the candidate's. It does not name the right
@@ -278,7 +278,7 @@ func (r *request) checkDigest(verb, named, current string) error {
 			"Wait until it has one: %s", verb, r.new.Name, r.kubectlGetWide())
 	case named != current:
 		return refuse("Digest", "You named %s, which is not the current candidate.\n"+
-			"Review the current candidate first: %s", wording.ShortDigest(named), r.kubectlDiff())
+			"Review the current candidate first: %s", wording.ShortDigest(named), r.kubectlDescribe())
 	}
 	return nil
 }

@@ -33,9 +33,9 @@ const JobPath = "/mutate-batch-v1-job"
 // webhook, and then lets the Pods start.
 const holdTimeout = 3 * time.Second
 
-// HandleJob signs who creates a hook, and holds it if a step names it. See package hook.
+// HandleJob signs who creates a Job of an application, and holds it if a jobRef names it. See package hook.
 //
-// It also holds a hook whose Pods a policy refuses. The tool would wait for that Job until it gives up, and the Release that names
+// It also holds such a Job whose Pods a policy refuses. The tool would wait for that Job until it gives up, and the Release that names
 // the hook may be later in the same apply.
 //
 //guard:i20
@@ -50,11 +50,11 @@ func (w *Webhook) HandleJob(ctx context.Context, req admission.Request) admissio
 	}
 	search := stepSearch{live: w.Live, namespace: job.Namespace, job: cmp.Or(job.Name, job.GenerateName)}
 	step, err := search.findStep(ctx)
-	if step == nil && hook.TimeOf(job) == hook.NoHook {
+	if step == nil && !hook.IsOfApplication(job) {
 		return admission.Allowed("")
 	}
 	if err != nil {
-		return admission.Denied(fmt.Sprintf("You cannot run hook %s now, because the API server does not say "+
+		return admission.Denied(fmt.Sprintf("You cannot run Job %s now, because the API server does not say "+
 			"whether it has to wait for an approval: %v.\nTry again.", job.Name, err))
 	}
 	problem := w.findHookProblem(ctx, job)
@@ -70,13 +70,18 @@ func (w *Webhook) HandleJob(ctx context.Context, req admission.Request) admissio
 		if hook.TimeOf(job) == hook.AfterUpgrade && !step.use.IsCheck {
 			warnings = append(warnings, hook.RunsEarlier(job.Name))
 		}
+		if hook.TimeOf(job) == hook.NoHook {
+			warnings = append(warnings, fmt.Sprintf("Job %s completes without a Pod. Release %s runs it after the approval",
+				search.job, step.release))
+		}
+	case problem != "" && hook.TimeOf(job) == hook.NoHook: // handleUnmanagedWorkload says if it cannot run
 	case policy != "" && problem != "":
 		return admission.Denied(fmt.Sprintf("You cannot run hook %s, because ApprovalPolicy %s refuses its Pods, "+
 			"and no step can run it.\n%s.", job.Name, policy, problem))
 	case policy != "":
 		hook.Hold(held)
-		warnings = append(warnings, fmt.Sprintf("Hook %s does not run now, because ApprovalPolicy %s refuses its Pods. "+
-			"It runs after the approval if a step of a Release names it in its jobRef", job.Name, policy))
+		warnings = append(warnings, fmt.Sprintf("Job %s does not run now, because ApprovalPolicy %s denies its Pods. "+
+			"It runs after the approval if a jobRef in spec.prePromotionJobs of a Release names it", search.job, policy))
 	}
 
 	receiptText, err := w.signHook(ctx, req, job)
@@ -145,7 +150,7 @@ func (w *Webhook) signHook(ctx context.Context, req admission.Request, job *batc
 // newHookRefs returns the hooks that the previous spec does not name.
 func (r *request) newHookRefs() (refs []*v1alpha2.HookRef) {
 	for _, use := range r.new.Spec.HookUses() {
-		hasSameHook := func(old v1alpha2.HookUse) bool { return *old.JobRef == *use.JobRef }
+		hasSameHook := func(old v1alpha2.HookUse) bool { return old.JobRef.Name == use.JobRef.Name }
 		if r.old == nil || !slices.ContainsFunc(r.old.Spec.HookUses(), hasSameHook) {
 			refs = append(refs, use.JobRef)
 		}

@@ -7,6 +7,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"slices"
 	"strings"
 
 	admissionv1 "k8s.io/api/admission/v1"
@@ -114,7 +115,12 @@ func (w *Webhook) handleUnmanagedWorkload(ctx context.Context, req admission.Req
 		log.FromContext(ctx).Error(err, "Cannot list ApprovalPolicies")
 		return allowed
 	}
-	verdict := unmanaged.RulesOf(policies.Items, req.Namespace).Judge(workload.podSpec())
+	rules := unmanaged.RulesOf(policies.Items, req.Namespace)
+	verdict := rules.Judge(workload.podSpec())
+	if !verdict.Refused() && w.testsActiveVersion(ctx, req, &workload) {
+		return allowed.WithWarnings(kindAndName(req) + " is a hook that runs without approval, and reaches the active version. " +
+			"That is the old one until the promotion. To test the new version, name a post-upgrade Job in spec.checks.postPromotion[].jobRef")
+	}
 	if verdict.Allowed {
 		return allowed
 	}
@@ -125,11 +131,57 @@ func (w *Webhook) handleUnmanagedWorkload(ctx context.Context, req admission.Req
 			"Kubernetes would end the running ones, and the ApprovalPolicies refuse the new ones.\n"+
 			"First ask the platform team for an exception in spec.unmanagedWorkloads that allows the new Pods.", kindAndName(req)))
 	}
+	if verdict.Refused() && req.Operation == admissionv1.Update && w.Now().Before(rules.AdoptionUntil) {
+		return allowed.WithWarnings(kindAndName(req) + " belongs to no Release yet. During the adoption, its new Pods start without " +
+			"approval if they run the same containers as before, and are denied otherwise")
+	}
 	warning := unmanagedWorkloadWarning(req, &workload, verdict, release)
 	if req.Operation == admissionv1.Create && req.Kind.Kind != "Job" {
 		warning += w.describeServicesOf(ctx, req.Namespace, workload.Spec.Template, verdict.Refused())
 	}
 	return allowed.WithWarnings(warning)
+}
+
+// testsActiveVersion reports whether a hook calls an application whose upgrade may still wait for its promotion.
+func (w *Webhook) testsActiveVersion(ctx context.Context, req admission.Request, workload *anyWorkload) bool {
+	isTest := hook.IsTest(&workload.Metadata) || hook.TimeOf(&workload.Metadata) == hook.AfterUpgrade
+	if !isTest || w.Live == nil {
+		return false
+	}
+	ctx, cancel := forOptionalReads(ctx, apiServerTimeout/2)
+	defer cancel()
+	for rel, err := range firstReleasesIn(ctx, w.Live, req.Namespace, paging.AnyVersion()) {
+		if err != nil {
+			break // a list that has failed or is incomplete costs only a warning
+		}
+		// A post-upgrade hook can be faster than the status. helm test runs whenever its user wants.
+		if rel.Status.Candidate != nil || !hook.IsTest(&workload.Metadata) {
+			return true
+		}
+	}
+	return false
+}
+
+// warnOfDeniedCronJobs is for an adoption, which tolerates only the Pods that ran at its start. A CronJob usually has none.
+func (w *Webhook) warnOfDeniedCronJobs(ctx context.Context, r *request) error {
+	cronJobs := slices.DeleteFunc(r.newReferences(), func(ref v1alpha2.WorkloadSpec) bool { return ref.Kind != v1alpha2.CronJobKind })
+	if !r.isCreate() || len(cronJobs) == 0 {
+		return nil
+	}
+	var policies v1alpha2.ApprovalPolicyList
+	if err := w.Reader.List(ctx, &policies, client.UnsafeDisableDeepCopy); err != nil {
+		return fmt.Errorf("list ApprovalPolicies: %w", err)
+	}
+	rules := unmanaged.RulesOf(policies.Items, r.new.Namespace)
+	if !w.Now().Before(rules.AdoptionUntil) {
+		return nil
+	}
+	for _, workload := range w.specWithSources(ctx, r, cronJobs).Workloads {
+		if workload.Kind == v1alpha2.CronJobKind && !workload.Unread && rules.Judge(&workload.Pod().Spec).Refused() {
+			r.warn("%s", unmanaged.DescribeDeniedCronJob(workload.Source))
+		}
+	}
+	return nil
 }
 
 // describeServicesOf returns a sentence with the Services that wait for the Pods of a template, or is empty. template can be nil.
@@ -191,14 +243,8 @@ func unmanagedWorkloadWarning(req admission.Request, workload *anyWorkload, verd
 		return fmt.Sprintf("%s belongs to no Release yet, so %s. Name it in spec.workloads of a Release, or %s", name, result, ask)
 	case hookTime != hook.NoHook && !canWait:
 		return fmt.Sprintf("%s is a hook that no Release can hold, so %s. Turn it off, or %s", name, result, ask)
-	case hookTime == hook.AfterUpgrade:
-		return fmt.Sprintf("%s is a hook that belongs to no Release, so %s, while the old version serves. If it tests the new version, "+
-			"name it in the jobRef of a postPromotion check. Otherwise name it in that of a step", name, result)
-	case hookTime == hook.BeforeUpgrade:
-		return fmt.Sprintf("%s is a hook that belongs to no Release, so %s. "+
-			"A hook does not wait for the promotion: name it in the jobRef of a step, or %s", name, result, ask)
 	case req.Kind.Kind == "Job":
-		return fmt.Sprintf("%s belongs to no Release, so %s. Make it a step of a Release, or %s", name, result, ask)
+		return fmt.Sprintf("%s belongs to no Release, so %s. Name it in a jobRef in spec.prePromotionJobs, or %s", name, result, ask)
 	}
 	return fmt.Sprintf("%s belongs to no Release, so %s. "+
 		"A Release can run only Deployments and CronJobs: use one of these, or %s", name, result, ask)

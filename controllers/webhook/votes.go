@@ -5,13 +5,10 @@ package webhook
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
 	"maps"
 	"slices"
 	"strings"
-
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/countersign/countersign/api/v1alpha2"
 	"github.com/countersign/countersign/internal/approval"
@@ -54,11 +51,30 @@ func (w *Webhook) admitVote(ctx context.Context, r *request, s *receipt.Statemen
 	})
 }
 
+// explainVoteSyntax has no digest, because people paste such commands, and would approve a revision that they have never seen.
+func (r *request) explainVoteSyntax() string {
+	return fmt.Sprintf("To approve: %s\nThe changes and the full digest are under Review in: %s",
+		wording.VoteCommand(r.new, "DIGEST"), r.kubectlDescribe())
+}
+
+// guessesApproval reports whether a user adds an annotation such as approved=true by hand.
+func (r *request) guessesApproval() bool {
+	if fieldManagerOf(r.req) != "kubectl-annotate" {
+		return false
+	}
+	for key := range r.new.Annotations {
+		isOurs := strings.Contains(key, v1alpha2.GroupVersion.Group+"/")
+		if !isOurs && strings.Contains(strings.ToLower(key), "approv") && r.changesAnnotation(key) {
+			return true
+		}
+	}
+	return false
+}
+
 // warnOfUncountedVote answers a voter who repeats a vote that no longer counts. The request changes nothing
 // then, so kubectl reports success. Helm sends such a request too, when it upgrades only the other objects of a chart.
 func (r *request) warnOfUncountedVote() {
-	var options metav1.UpdateOptions
-	if err := json.Unmarshal(r.req.Options.Raw, &options); err == nil && options.FieldManager != "kubectl-annotate" {
+	if fieldManagerOf(r.req) != "kubectl-annotate" {
 		return
 	}
 	if r.specChanged || !maps.Equal(r.old.Annotations, r.new.Annotations) || !maps.Equal(r.old.Labels, r.new.Labels) {
@@ -70,10 +86,10 @@ func (r *request) warnOfUncountedVote() {
 		return
 	}
 	key := v1alpha2.VotePrefix + slot
-	advice := "first withdraw the vote: " + wording.PluginCommand(r.new, "withdraw")
+	advice := "first withdraw the vote: " + r.kubectlAnnotate(key+"-")
 	candidate := r.old.Status.Candidate
 	if candidate != nil && candidate.Digest != "" && !strings.HasSuffix(r.old.Annotations[key], candidate.Digest) {
-		advice = "first review the current candidate: " + r.kubectlDiff()
+		advice = "first review the current candidate: " + r.kubectlDescribe()
 	}
 	for _, vote := range r.old.Status.Votes {
 		if vote.Slot == slot && !vote.Counted {

@@ -91,11 +91,10 @@ func (w *DeploymentWebhook) warnOfSource(
 	warnings := templateWarnings(rel, rel, resolveWith(stored), resolveWith(sent), policies)
 	warnings = append(warnings, ambiguousStepWarnings(rel, sent)...)
 	warnings = append(warnings, returningClaimWarnings(rel, sent)...)
+	warnings = append(warnings, keptObjectWarnings(rel, resolveWith(stored), resolveWith(sent))...)
 
 	ref := v1alpha2.ConfigRef{Kind: cmp.Or(v1alpha2.ConfigKind(req.Kind.Kind), v1alpha2.Deployment), Name: req.Name}
-	effects := announcer{live: w.Live, people: w.People, logins: w.Logins, recent: w.recentApplies}
-	effect := effects.announceUnder(ctx, policies, objectChange{req: req, release: rel, isPartOf: hasSource(sent, ref)})
-	return append(warnings, effect...), nil
+	return append(warnings, warnIfNotServing(rel, policies, hasSource(sent, ref))...), nil
 }
 
 // templateWarnings returns the warnings about a spec. old and before are the Release and its spec before the request, and old can

@@ -33,7 +33,6 @@ import (
 
 	admissionv1 "k8s.io/api/admission/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	utilcache "k8s.io/apimachinery/pkg/util/cache"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/log"
 	"sigs.k8s.io/controller-runtime/pkg/manager"
@@ -81,9 +80,6 @@ type Webhook struct {
 	ConfigKey func(context.Context) ([]byte, error)
 	// Access asks what RBAC allows a user. If it is nil, RBAC allows nothing. SetupWithManager sets a default.
 	Access Permitter
-
-	// recentApplies lets the webhook say the effect of an apply only once. It can be nil.
-	recentApplies *utilcache.LRUExpireCache
 }
 
 // SetupWithManager adds all webhooks of this package to the manager's webhook server.
@@ -96,7 +92,6 @@ func (w *Webhook) SetupWithManager(mgr manager.Manager) error {
 		w.Access = authorizer
 	}
 
-	w.recentApplies = utilcache.NewLRUExpireCache(maxRecent)
 	config := &ConfigWebhook{
 		Signer:       w.Signer,
 		Logins:       w.Logins,
@@ -105,18 +100,16 @@ func (w *Webhook) SetupWithManager(mgr manager.Manager) error {
 		Key:          w.ConfigKey,
 		OperatorUser: w.OperatorUser,
 		live:         w.Live,
-		announcer:    w.newAnnouncer(),
+		people:       w.People,
 	}
 	deployments := &DeploymentWebhook{
-		Live:          w.Live,
-		Reader:        w.Reader,
-		Signer:        w.Signer,
-		Logins:        w.Logins,
-		Cluster:       w.Cluster,
-		OperatorUser:  w.OperatorUser,
-		Now:           w.Now,
-		People:        w.People,
-		recentApplies: w.recentApplies,
+		Live:         w.Live,
+		Reader:       w.Reader,
+		Signer:       w.Signer,
+		Logins:       w.Logins,
+		Cluster:      w.Cluster,
+		OperatorUser: w.OperatorUser,
+		Now:          w.Now,
 	}
 	restarts := &RestartWebhook{Reader: w.Reader, People: w.People, Now: w.Now}
 	services := ServiceWebhook{ConfigWebhook: config, Live: w.Live}
@@ -198,6 +191,7 @@ func (w *Webhook) reviewRelease(ctx context.Context, req admission.Request) (adm
 		w.ensureFinalizer(r),
 		defaultReplicas(r),
 		labelReferences(r),
+		rebaseManifest(req, r.old, r.new),
 	)
 	return admission.Patched("", operations...).WithWarnings(r.warnings...), ""
 }
@@ -241,7 +235,8 @@ func (w *Webhook) stepsFor(ctx context.Context, r *request) ([]reviewStep, error
 		w.compareServices,
 		w.warnOfKeptServices,
 		w.warnOfSync,
-		w.announceEffect,
+		w.warnOfDeniedCronJobs,
+		w.warnIfSpecIsNotServing,
 		w.addLink,
 	}, nil
 }

@@ -4,6 +4,8 @@
 package revision
 
 import (
+	"crypto/sha256"
+	"fmt"
 	"slices"
 
 	"github.com/countersign/countersign/api/v1alpha2"
@@ -35,6 +37,25 @@ func ConfigMapsToCompare(before, after *Revision) []v1alpha2.ConfigCopy {
 		before = &Revision{Config: before.Config} // without the revision that it adopted
 	}
 	return append(ChangedConfigMaps(before, after), ChangedConfigMaps(after, before)...)
+}
+
+// maxKeysWithoutValues limits what the operator remembers of a ConfigMap to about 32 KiB.
+const maxKeysWithoutValues = 128
+
+// WithoutValues returns a ConfigMap with a short hash in place of each value, which is enough for Diff to name the changed keys. It
+// returns nil if there are too many keys.
+func WithoutValues(configMap *corev1.ConfigMap) *corev1.ConfigMap {
+	if len(configMap.Data)+len(configMap.BinaryData) > maxKeysWithoutValues {
+		return nil
+	}
+	hashes := map[string]string{}
+	for key, text := range configMap.Data {
+		hashes[key] = fmt.Sprintf("%.16x", sha256.Sum256([]byte(text)))
+	}
+	for key, data := range configMap.BinaryData {
+		hashes[key] = fmt.Sprintf("%.16x", sha256.Sum256(data))
+	}
+	return &corev1.ConfigMap{Data: hashes}
 }
 
 // maxReadBytes limits the memory for the result of ReadConfigMaps.

@@ -104,9 +104,9 @@ func (i *inspection) findAmbiguousSteps() {
 // warnOfHookSteps names the steps that do not run when their authors expect it.
 func (i *inspection) warnOfHookSteps() {
 	for _, use := range i.in.Spec.Written.HookUses() {
-		if _, hasArrived := i.in.Spec.Hooks[use.JobRef.Name]; !hasArrived {
-			i.out.Warn("The %s does not run for this candidate, because no hook Job %s has arrived", use, use.JobRef.Name).
-				Advise("If the chart has such a hook, compare its name, and run the upgrade or the sync again")
+		if _, hasArrived := i.in.Spec.Hooks[use.JobRef.Name]; !hasArrived && use.JobRef.Optional {
+			i.out.Warn("The %s does not run for this candidate, because no Job %s has arrived", use, use.JobRef.Name).
+				Advise("If the chart has such a Job, compare its name, and run the upgrade or the sync again")
 		}
 	}
 	for _, stored := range i.in.Hooks.OfSteps {

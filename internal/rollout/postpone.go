@@ -126,6 +126,8 @@ func onlyCandidateDiffers(was, next v1alpha2.ReleaseStatus) bool {
 	same.ActiveVersion = was.ActiveVersion
 	same.CandidateVersion = was.CandidateVersion
 	same.Blockers = was.Blockers
+	same.Review = was.Review
+	same.ToRollBack = was.ToRollBack
 	same.WaitingFor = was.WaitingFor
 	same.WaitingReason = was.WaitingReason
 	same.URL = was.URL

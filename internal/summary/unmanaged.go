@@ -14,12 +14,15 @@ var unmanagedWorkloadPhrases = map[v1alpha2.UnmanagedWorkloadState]string{
 	v1alpha2.WorkloadChanged: "has changed since the last promotion, and does not wait for this approval",
 	v1alpha2.WorkloadAdded:   "is new since the last promotion, and does not wait for this approval",
 	v1alpha2.WorkloadRemoved: "was deleted since the last promotion, without an approval",
-	v1alpha2.HookRan:         "has already run as a hook, without an approval",
-	v1alpha2.HookSkipped:     "is a hook that has not run, because a policy refuses its Pods and no step names it",
+	v1alpha2.HookRan:         "has already run, without an approval",
+	v1alpha2.HookSkipped:     "does not run, because a policy denies its Pods and no jobRef names it",
 }
 
 // DescribeUnmanagedWorkload says what has happened to a workload outside the approval. It is empty if nothing has.
 func DescribeUnmanagedWorkload(workload v1alpha2.UnmanagedWorkloadStatus) string {
+	if workload.Problem != "" {
+		return workload.Kind + " " + workload.Name + " is broken, because " + workload.Problem
+	}
 	phrase, isNews := unmanagedWorkloadPhrases[workload.State]
 	if !isNews {
 		return ""

@@ -446,6 +446,11 @@ spec:
                               minLength: 1
                               pattern: ^[a-z0-9][-.a-z0-9]*\*?$
                               type: string
+                            optional:
+                              description: |-
+                                optional allows a promotion although the Job has never been created, for example a pre-upgrade hook at the
+                                first installation. Defaults to false, so a missing Job blocks the promotion.
+                              type: boolean
                           required:
                           - name
                           type: object
@@ -1045,6 +1050,11 @@ spec:
                               minLength: 1
                               pattern: ^[a-z0-9][-.a-z0-9]*\*?$
                               type: string
+                            optional:
+                              description: |-
+                                optional allows a promotion although the Job has never been created, for example a pre-upgrade hook at the
+                                first installation. Defaults to false, so a missing Job blocks the promotion.
+                              type: boolean
                           required:
                           - name
                           type: object
@@ -1472,9 +1482,8 @@ spec:
                       type: object
                     jobRef:
                       description: |-
-                        jobRef names a Job that Helm or Argo CD runs as a hook. That Job then starts no Pod, and the step runs its
-                        template after the approval. Until the tool has sent the Job once, the step does not run. If unset, set command,
-                        args or job.template.
+                        jobRef names a Job of your manifests, which can be a Helm or Argo CD hook. That Job then starts no Pod, and the
+                        operator runs its template after the approval of each revision. If unset, set command, args or job.template.
                       properties:
                         name:
                           description: name is the name of the Job. If the end of
@@ -1484,6 +1493,11 @@ spec:
                           minLength: 1
                           pattern: ^[a-z0-9][-.a-z0-9]*\*?$
                           type: string
+                        optional:
+                          description: |-
+                            optional allows a promotion although the Job has never been created, for example a pre-upgrade hook at the
+                            first installation. Defaults to false, so a missing Job blocks the promotion.
+                          type: boolean
                       required:
                       - name
                       type: object
@@ -1514,8 +1528,8 @@ spec:
                   type: object
                   x-kubernetes-validations:
                   - message: a step needs either command or args, which run in the
-                      Pod template of a workload, or jobRef, which names a hook Job
-                      of your chart, or job.template
+                      Pod template of a workload, or jobRef, which names a Job of
+                      your chart, or job.template
                     rule: '[has(self.command) || has(self.args), has(self.job) &&
                       has(self.job.template), has(self.jobRef)].exists_one(is, is)'
                   - message: 'workload, container and skipInitContainers need command
@@ -2493,6 +2507,34 @@ spec:
                     description: image is the image of the first container.
                     type: string
                 type: object
+              review:
+                description: review has what an approver needs to decide with kubectl
+                  alone. Unset unless the phase is AwaitingApproval.
+                properties:
+                  approvers:
+                    description: approvers says whose approvals are missing. Unset
+                      if none is.
+                    type: string
+                  summary:
+                    description: summary has the warnings, and then the changes to
+                      the active revision. It has no values except images.
+                    items:
+                      type: string
+                    type: array
+                    x-kubernetes-list-type: atomic
+                  toApprove:
+                    description: toApprove is the kubectl command that approves the
+                      candidate.
+                    type: string
+                  toReject:
+                    description: toReject is the kubectl command that rejects the
+                      candidate.
+                    type: string
+                  toSeeFullDiff:
+                    description: toSeeFullDiff is a Bash command that prints all changes,
+                      with their values.
+                    type: string
+                type: object
               rolledBack:
                 description: |-
                   rolledBack is the revision that the last rollback replaced. Unset after the next
@@ -2604,6 +2646,11 @@ spec:
                   spec.replicas applies to, for the scale subresource.
                 maxLength: 256
                 type: string
+              toRollBack:
+                description: toRollBack is the kubectl command that restores the previous
+                  revision. Unset if there is none.
+                maxLength: 512
+                type: string
               unmanagedWorkloads:
                 description: |-
                   unmanagedWorkloads lists the objects of the same chart or application that no approval covers, such as a StatefulSet or an Ingress.
@@ -2614,16 +2661,20 @@ spec:
                   properties:
                     kind:
                       description: |-
-                        kind is Deployment, StatefulSet, DaemonSet, CronJob, or Job for a hook. It can also be Role, RoleBinding,
+                        kind is Deployment, StatefulSet, DaemonSet, CronJob or Job. It can also be Role, RoleBinding,
                         NetworkPolicy, or the kind of a route, such as Ingress.
                       type: string
                     name:
                       description: name is the name of the object. It is empty if
                         the state is Unread.
                       type: string
+                    problem:
+                      description: problem says why a route is broken. Unset if it
+                        is not.
+                      type: string
                     state:
                       description: |-
-                        state says what has happened since the last promotion: Unchanged, Changed, Added or Removed, and for a hook Ran or Skipped.
+                        state says what has happened since the last promotion: Unchanged, Changed, Added or Removed, and for a Job Ran or Skipped.
                         Unread means that the list can lack objects of this kind.
                         Unset if that is unknown, such as before the first promotion.
                       type: string

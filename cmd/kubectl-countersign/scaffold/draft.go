@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/countersign/countersign/api/v1alpha2"
+	"github.com/countersign/countersign/internal/workload/hook"
 )
 
 // These are the limits of a Release.
@@ -83,7 +84,7 @@ func (d *draft) newStepEntry(object Object, reference string, taken map[string]b
 		name = toLabel(fmt.Sprint(short, "-", number), maxEntryName)
 	}
 	taken[name] = true
-	return entry{object: object, fields: "name: " + quoteName(name) + ", " + referTo(reference)}
+	return entry{object: object, fields: "name: " + quoteName(name) + ", " + referTo(object, reference)}
 }
 
 // shortenName leaves out the first words that a name shares with baseName. Beside shop, shop-migrate becomes migrate.
@@ -104,7 +105,13 @@ func toLabel(name string, limit int) string {
 	return v1alpha2.ShortName(strings.Trim(strings.ReplaceAll(name, ".", "-"), "-"), name, "", limit)
 }
 
-func referTo(name string) string { return "jobRef: {name: " + quoteName(name) + "}" }
+// referTo returns a jobRef. It is optional if the first promotion would otherwise wait for a hook that Helm does not create.
+func referTo(job Object, name string) string {
+	if !hook.PrecedesInstallation(job) {
+		return "jobRef: {name: " + quoteName(name) + ", optional: true}"
+	}
+	return "jobRef: {name: " + quoteName(name) + "}"
+}
 
 // needsQuotes matches the names that YAML may read as something other than a string.
 var needsQuotes = regexp.MustCompile(`^[^a-z]|[^-.*a-z0-9]|^(y|n|yes|no|on|off|true|false|null)$`)

@@ -30,18 +30,19 @@ func (a *application) addSteps() {
 		problem := hook.Problem(job, a.accountOf(job))
 		switch time := hook.TimeOf(job); {
 		case time == hook.AtOtherEvents: // such as helm test, which is no part of a new version
-		case time == hook.NoHook:
-			a.leaveOutside(job, "runs at once, because it is no hook.")
 		case time == hook.AtInstallation:
 			a.leaveOutside(job, "runs only at the installation, before anybody has approved.")
 		case time == hook.AfterSync:
 			a.leaveOutside(job, "runs after the promotion. A step or a check can name it if you make it a Sync hook.")
 		case problem != "":
 			a.leaveOutside(job, "cannot be a step. "+problem+".")
+		case time == hook.NoHook:
+			a.leaveOutside(job, "runs immediately. To run it after the approval, and for every revision, add it to spec.prePromotionJobs:\n"+
+				"- {"+a.newStepEntry(job, pattern, taken).fields+"}")
 		default:
 			step := a.newStepEntry(job, pattern, taken)
 			if time == hook.AfterUpgrade {
-				step.comment = a.explainPostUpgrade(pattern)
+				step.comment = a.explainPostUpgrade(job, pattern)
 			}
 			steps = append(steps, step)
 		}
@@ -54,13 +55,13 @@ func (a *application) addSteps() {
 	a.nameMissingConfig()
 }
 
-func (a *application) explainPostUpgrade(pattern string) string {
+func (a *application) explainPostUpgrade(job Object, pattern string) string {
 	const runsEarlier = "As a step, this post-upgrade hook runs before the switch."
 	if len(a.serving) == 0 { // checks need a Service
 		return runsEarlier
 	}
 	return runsEarlier + " If it tests the new version, it belongs here instead:\n" +
-		"checks.postPromotion: [{name: " + a.shortenName(pattern) + ", " + referTo(pattern) + "}]"
+		"checks.postPromotion: [{name: " + a.shortenName(pattern) + ", " + referTo(job, pattern) + "}]"
 }
 
 func weightOf(job *batchv1.Job) int {

@@ -25,15 +25,17 @@ var kinds = map[string]struct {
 	apiVersion string
 	direct     bool
 }{
-	effect.ConfigMap:          {&corev1.ConfigMap{}, "v1", true},
-	effect.ControllerRevision: {&appsv1.ControllerRevision{}, "apps/v1", false},
-	effect.CronJob:            {&batchv1.CronJob{}, "batch/v1", false},
-	effect.Deployment:         {&appsv1.Deployment{}, "apps/v1", false},
-	effect.Job:                {&batchv1.Job{}, "batch/v1", false},
-	effect.Pod:                {&corev1.Pod{}, "v1", false},
-	effect.ReplicaSet:         {&appsv1.ReplicaSet{}, "apps/v1", true},
-	effect.Secret:             {&corev1.Secret{}, "v1", true},
-	effect.Service:            {&corev1.Service{}, "v1", false},
+	effect.ConfigMap:             {&corev1.ConfigMap{}, "v1", true},
+	effect.ControllerRevision:    {&appsv1.ControllerRevision{}, "apps/v1", false},
+	effect.CronJob:               {&batchv1.CronJob{}, "batch/v1", false},
+	effect.Deployment:            {&appsv1.Deployment{}, "apps/v1", false},
+	effect.Job:                   {&batchv1.Job{}, "batch/v1", false},
+	effect.PersistentVolumeClaim: {&corev1.PersistentVolumeClaim{}, "v1", true},
+	effect.Pod:                   {&corev1.Pod{}, "v1", false},
+	effect.ReplicaSet:            {&appsv1.ReplicaSet{}, "apps/v1", true},
+	effect.Secret:                {&corev1.Secret{}, "v1", true},
+	effect.Service:               {&corev1.Service{}, "v1", false},
+	effect.ServiceAccount:        {&corev1.ServiceAccount{}, "v1", true},
 }
 
 // blankObject returns an object that has only its name.
@@ -81,6 +83,22 @@ func (a *Actor) deleteObject(ctx context.Context, rel *v1alpha2.Release, d effec
 		return fmt.Errorf("delete %s %s/%s: %w", d.Kind, rel.Namespace, d.Name, err)
 	}
 	return nil
+}
+
+// markDependency ignores a denial. The marks are a precaution, so a cluster policy that protects such objects must not stall the Release.
+func (a *Actor) markDependency(ctx context.Context, rel *v1alpha2.Release, m effect.MarkDependency) error {
+	annotations := map[string]any{}
+	for key, value := range m.Annotations {
+		annotations[key] = nil
+		if value != "" {
+			annotations[key] = value
+		}
+	}
+	err := a.patch(ctx, blankObject(rel, m.Ref), merge{"metadata": map[string]any{"uid": m.UID, "annotations": annotations}}, direct)
+	if IsRefused(err) {
+		return nil
+	}
+	return client.IgnoreNotFound(err)
 }
 
 // orphanObject replaces the owners of an object. Unless it stays guarded, it loses the labels by which the Release finds it.

@@ -74,7 +74,7 @@ func BlankJob() *metav1.PartialObjectMetadata {
 	return job
 }
 
-// IsHookJob reports whether a Job from that cache is a hook.
+// IsHookJob reports whether a Job from that cache is one of package hook.
 func IsHookJob(job client.Object) bool {
 	_, isHook := job.GetAnnotations()[v1alpha2.HookAnnotation]
 	return isHook
@@ -114,9 +114,9 @@ func namespaceIfHook(job client.Object) []string {
 }
 
 func trimOtherJob(job client.Object) {
-	isHook := hook.IsOfDeployment(job) && metav1.GetControllerOfNoCopy(job) == nil
+	isHook := hook.IsOfApplication(job)
 	state := job.GetAnnotations()[v1alpha2.HookAnnotation]
-	if state != hook.Held && state != hook.Completed {
+	if !slices.Contains([]string{hook.Held, hook.HeldUntilNamed, hook.Completed}, state) {
 		state = ""
 	}
 	trimMetadata(job)

@@ -196,7 +196,9 @@ func (r *Reconciler) handleJob(
 	}
 
 	switch state := metadata.Annotations[v1alpha2.HookAnnotation]; {
-	case state == hook.Held:
+	case state == hook.HeldUntilNamed && !hook.IsNamed(refs, metadata.Name):
+		return nil
+	case state == hook.Held || state == hook.HeldUntilNamed:
 		return r.completeJob(ctx, metadata)
 	case state == hook.Completed && hasJob(wanted, metadata.Name):
 		return r.countSuccess(ctx, metadata)
@@ -242,6 +244,7 @@ func (r *Reconciler) storeJob(ctx context.Context, job *batchv1.Job, isNamed boo
 		Ran:            hook.MayHaveRun(job),
 		Problem:        hook.Problem(job, account),
 		IsNamed:        isNamed,
+		IsOrdinary:     hook.TimeOf(job) == hook.NoHook,
 		IsAfterUpgrade: hook.TimeOf(job) == hook.AfterUpgrade,
 	}
 

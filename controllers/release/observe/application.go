@@ -58,14 +58,15 @@ func (o *Observer) findWorkloadsOfApplication(w *world.World) {
 	isHalted := status.Candidate != nil && status.Candidate.Halted != nil && status.Candidate.RevisionHash == w.RevisionHash
 	hasCandidate := !slices.ContainsFunc(status.PromotedRevisions(), isPromoted) && !isHalted
 	w.Application.IsLate = promotionLacksList(w)
-	needsList := hasCandidate || w.Application.IsLate
+	awaitsChanges := hasCandidate || slices.ContainsFunc(status.UnmanagedWorkloads, isBrokenRoute)
+	needsList := awaitsChanges || w.Application.IsLate
 	if !needsList || !approval.AcceptsVotes(w.Policies) || w.IsDeleting() || o.Background == nil {
 		return
 	}
 
 	key := objectKey{namespace: w.Release.Namespace}
 	last, _ := o.Memory.listings.get(key, "")
-	if hasCandidate && w.HasPassed(apply.UnmanagedWorkloadsAreDueAt(status.Candidate, last.time)) {
+	if awaitsChanges && w.HasPassed(apply.UnmanagedWorkloadsAreDueAt(status.Candidate, last.time)) {
 		waitsLong := status.Candidate != nil && w.HasPassed(status.Candidate.StartTime.Add(watchAfter))
 		o.refreshListing(key, w.Now, waitsLong)
 	}
@@ -92,6 +93,8 @@ func (o *Observer) findWorkloadsOfApplication(w *world.World) {
 		}
 	}
 }
+
+func isBrokenRoute(route v1alpha2.UnmanagedWorkloadStatus) bool { return route.Problem != "" }
 
 // promotionLacksList reports whether the promotion of the spec can have been faster than the first list.
 func promotionLacksList(w *world.World) bool {
@@ -211,6 +214,7 @@ func (o *Observer) keepUntilChanged(key objectKey, objects []world.UnmanagedWork
 
 func describeOtherObject(kind string, object client.Object) world.UnmanagedWorkload {
 	var hash string
+	var backends []string
 	var err error
 	switch object := object.(type) {
 	case *appsv1.StatefulSet:
@@ -223,6 +227,7 @@ func describeOtherObject(kind string, object client.Object) world.UnmanagedWorkl
 		hash, err = boundedHash(object.Spec.JobTemplate.Spec.Template)
 	case *unstructured.Unstructured:
 		hash = rulekinds.Hash(object)
+		backends = rulekinds.Backends(object)
 	}
 	if err != nil { // each change of such a template has to count
 		hash = fmt.Sprint(object.GetUID(), object.GetGeneration())
@@ -232,6 +237,7 @@ func describeOtherObject(kind string, object client.Object) world.UnmanagedWorkl
 		Name:         object.GetName(),
 		Application:  application.Of(object),
 		Hash:         hash[max(0, len(hash)-shortHashLength):],
+		Backends:     backends,
 		CreationTime: object.GetCreationTimestamp().Time,
 	}
 }

@@ -21,6 +21,7 @@ import (
 	"github.com/countersign/countersign/api/v1alpha2"
 	"github.com/countersign/countersign/controllers/release/caches"
 	"github.com/countersign/countersign/internal/approval/authors"
+	"github.com/countersign/countersign/internal/revision"
 	"github.com/countersign/countersign/internal/revision/configcopy"
 	"github.com/countersign/countersign/internal/rollout/world"
 	"github.com/countersign/countersign/internal/workload/hook"
@@ -99,6 +100,7 @@ func (o *Observer) readOriginal(ctx context.Context, w *world.World, source conf
 	w.Changes[ref] = o.withDataHashes(configcopy.WithBackup(contents.changes, restorersOf(w)), w, ref)
 	w.UIDs[ref] = contents.uid
 	w.Settings[contents.hash] = contents.settings
+	w.ConfigMapKeys[contents.hash] = contents.withoutValues
 	if !isMissing && ref.Kind == v1alpha2.Secret {
 		w.Secrets.Originals[ref.Name] = contents.secret
 	}
@@ -187,6 +189,7 @@ func (o *Observer) addCopy(
 		}
 		found.Hash = cmp.Or(contents.secret.Seal.Approved, contents.hash)
 		w.Settings[contents.hash] = contents.settings
+		w.ConfigMapKeys[contents.hash] = contents.withoutValues
 		if ref.Kind == v1alpha2.Secret {
 			w.Secrets.Copies[ref.Name] = contents.secret
 		}
@@ -255,6 +258,7 @@ func (o *Observer) describeData(object client.Object, keys []configcopy.Key) (co
 	case *corev1.ConfigMap:
 		contents.keys = findKeys(keys, object.Data, object.BinaryData)
 		contents.settings = authors.SettingsOf(object)
+		contents.withoutValues = revision.WithoutValues(object)
 		contents.changes = o.Verifier.ConfigChanges(o.scope, v1alpha2.ConfigMap, object, o.Hasher.ForReceipt(hash))
 	case *corev1.Secret:
 		contents.keys = findKeys(keys, object.StringData, object.Data)

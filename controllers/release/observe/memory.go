@@ -12,6 +12,7 @@ import (
 	"time"
 
 	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -21,6 +22,7 @@ import (
 	"github.com/countersign/countersign/internal/revision/configcopy"
 	"github.com/countersign/countersign/internal/rollout/world"
 	"github.com/countersign/countersign/internal/text/textdiff"
+	"github.com/countersign/countersign/internal/workload/pruning"
 )
 
 // Memory remembers what the operator has found out about each version of an object. The operator then reads and hashes only
@@ -40,11 +42,14 @@ type Memory struct {
 	config, configOfHooks versionCache[configData]
 	// hookJobs has the stored hooks, by the UIDs of their Jobs.
 	hookJobs versionCache[hookJob]
+	// servicesInCharts says whether a version of its Helm release has a Service.
+	servicesInCharts versionCache[pruning.Presence]
 
 	// No watch reports the following objects, so their version is a period of time.
-	autoscalers versionCache[[]world.Autoscaler]
-	absentKinds versionCache[struct{}]
-	isGone      versionCache[bool]
+	autoscalers  versionCache[[]world.Autoscaler]
+	absentKinds  versionCache[struct{}]
+	isGone       versionCache[bool]
+	dependencies versionCache[world.Dependency]
 
 	// listings has the last list of the other objects in each namespace. runningListings has the key of each list that is being read.
 	listings        versionCache[listing]
@@ -78,6 +83,8 @@ type configData struct {
 	keys map[string]bool
 	// settings identifies the lines of a ConfigMap.
 	settings []textdiff.Setting
+	// withoutValues is revision.WithoutValues of a ConfigMap.
+	withoutValues *corev1.ConfigMap
 	// secret describes a Secret key by key.
 	secret configcopy.Secret
 	// hook is nil unless the object is a hook.

@@ -32,6 +32,7 @@ import (
 	"github.com/countersign/countersign/internal/approval"
 	"github.com/countersign/countersign/internal/approval/identity"
 	"github.com/countersign/countersign/internal/approval/receipt"
+	"github.com/countersign/countersign/internal/revision"
 	"github.com/countersign/countersign/internal/revision/configcopy"
 	"github.com/countersign/countersign/internal/revision/digest"
 	"github.com/countersign/countersign/internal/revision/resolved"
@@ -134,7 +135,9 @@ func (o *Observer) Read(ctx context.Context, rel *v1alpha2.Release, results []ch
 	// These cannot fail. They need the colors and the hash of the revision.
 	o.findIneffectiveAutoscalers(ctx, &w)
 	o.findPrunedObjects(ctx, &w)
+	o.readDependencies(ctx, &w)
 	o.findPrunedServices(ctx, &w)
+	o.findDroppedServices(ctx, &w)
 	o.findWorkloadsOfApplication(&w)
 	return w, nil
 }
@@ -193,6 +196,7 @@ func (o *Observer) resolveSpec(ctx context.Context, w *world.World) error {
 	objects := resolved.Objects{CheckTemplates: w.CheckTemplates}
 	w.Changes = map[v1alpha2.ConfigRef][]configcopy.Change{}
 	w.UIDs = map[v1alpha2.ConfigRef]string{}
+	w.ConfigMapKeys = revision.ConfigMaps{}
 	w.Settings = map[string][]textdiff.Setting{}
 	for _, workload := range w.Release.References() {
 		problem, err := o.addSource(ctx, w, workload, &objects)

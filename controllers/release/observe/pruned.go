@@ -5,6 +5,7 @@ package observe
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"time"
 
@@ -15,6 +16,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/countersign/countersign/api/v1alpha2"
+	"github.com/countersign/countersign/internal/rollout/effect"
 	"github.com/countersign/countersign/internal/rollout/world"
 	"github.com/countersign/countersign/internal/server/paging"
 	"github.com/countersign/countersign/internal/workload/application"
@@ -74,6 +76,59 @@ func (o *Observer) isGone(ctx context.Context, w *world.World, object v1alpha2.R
 	return isGone
 }
 
+// dependencyMemory is how long the operator trusts the marks of a required object. helm upgrade --force can remove them unnoticed.
+const dependencyMemory = 10 * time.Minute
+
+// readDependencies reads the ServiceAccounts and PersistentVolumeClaims that need the marks of package pruning, or still have them.
+//
+//guard:i18
+func (o *Observer) readDependencies(ctx context.Context, w *world.World) {
+	status := &w.Release.Status
+	names := slices.Clone(status.KeptObjects)
+	for _, required := range w.RequiredObjects(status) {
+		name := world.ObjectName{Kind: required.Kind, Name: required.Name}
+		canBeKept := name.Kind == effect.ServiceAccount || name.Kind == effect.PersistentVolumeClaim
+		if canBeKept && !slices.Contains(names, name) && w.NeedsObject(status, name) {
+			names = append(names, name)
+		}
+	}
+
+	ctx, cancel := context.WithTimeout(ctx, autoscalersTimeout) // A rollback must not wait for these reads.
+	defer cancel()
+	version := fmt.Sprint(w.RevisionHash, w.Now.Truncate(dependencyMemory))
+	for _, name := range names {
+		key := objectKey{w.Release.Namespace, name.Kind, w.Release.Name + "/" + name.Name}
+		isNeeded := w.NeedsObject(status, name) && !w.IsDeleting()
+		object, isKnown := o.Memory.dependencies.get(key, version)
+		if !isKnown || !isNeeded {
+			object = o.readDependency(ctx, w.Release.Namespace, name)
+		}
+		switch {
+		case isNeeded && !object.IsUnread && object.Marks.Addition() == nil:
+			o.Memory.dependencies.put(key, version, object)
+		case !isNeeded && len(object.Marks.Added) > 0:
+			o.Memory.dependencies.put(key, "", world.Dependency{})
+			object.Presence = o.findInHelmRelease(ctx, w.Release.Namespace, name, object.Marks)
+		}
+		w.Dependencies = append(w.Dependencies, object)
+	}
+}
+
+// readDependency returns no marks for an object that is deleted, or that must not get any.
+func (o *Observer) readDependency(ctx context.Context, namespace string, name world.ObjectName) world.Dependency {
+	metadata := &metav1.PartialObjectMetadata{}
+	metadata.SetGroupVersionKind(corev1.SchemeGroupVersion.WithKind(name.Kind))
+	err := o.Live.Get(ctx, client.ObjectKey{Namespace: namespace, Name: name.Name}, metadata)
+	if err != nil || metadata.DeletionTimestamp != nil {
+		return world.Dependency{ObjectName: name, IsUnread: client.IgnoreNotFound(err) != nil}
+	}
+	marks := pruning.MarksOf(metadata)
+	if marks.Tool == application.Flux {
+		marks.Wanted = nil
+	}
+	return world.Dependency{ObjectName: name, UID: string(metadata.UID), Marks: marks}
+}
+
 // findPrunedServices asks whether the tools still have the marked Services that the Release no longer needs. See package pruning.
 func (o *Observer) findPrunedServices(ctx context.Context, w *world.World) {
 	active := w.Release.Status.Active
@@ -85,7 +140,7 @@ func (o *Observer) findPrunedServices(ctx context.Context, w *world.World) {
 		svc.Presence = pruning.MayRemain
 		switch svc.Marks.Tool {
 		case application.Helm:
-			svc.Presence = o.findInHelmRelease(ctx, w.Release.Namespace, svc)
+			svc.Presence = o.findInHelmRelease(ctx, w.Release.Namespace, world.ObjectName{Kind: effect.Service, Name: svc.Name}, svc.Marks)
 		case application.Flux: // It forgets an object that it does not prune.
 			hasNoPods := w.HasLostItsBackend(active, svc) && svc.UnmanagedWorkload == ""
 			if hasNoPods {
@@ -95,35 +150,96 @@ func (o *Observer) findPrunedServices(ctx context.Context, w *world.World) {
 	}
 }
 
-// findInHelmRelease looks for a Service in the current version of its Helm release. A rollback must not wait for this read, so an
+// findInHelmRelease looks for an object in the current version of its Helm release. A rollback must not wait for this read, so an
 // error only leaves the question open.
 //
 //guard:i2
-func (o *Observer) findInHelmRelease(ctx context.Context, namespace string, svc *world.Service) pruning.Presence {
+func (o *Observer) findInHelmRelease(ctx context.Context, namespace string, object world.ObjectName, marks pruning.Marks) pruning.Presence {
+	if marks.Tool != application.Helm {
+		return pruning.MayRemain
+	}
 	ctx, cancel := context.WithTimeout(ctx, autoscalersTimeout)
 	defer cancel()
-	list := &metav1.PartialObjectMetadataList{}
-	list.SetGroupVersionKind(corev1.SchemeGroupVersion.WithKind("SecretList"))
-	filter := &client.ListOptions{Namespace: namespace, LabelSelector: labels.SelectorFromSet(helmrelease.Labels(svc.Marks.Application))}
-	current := &metav1.PartialObjectMetadata{}
-	for found, err := range paging.List[*metav1.PartialObjectMetadata](ctx, o.Live, list, paging.Limits{PageSize: 32}, filter) {
-		if err != nil {
-			return pruning.Unread
-		}
-		if helmrelease.CurrentVersion(found.Labels) > helmrelease.CurrentVersion(current.Labels) {
-			current = found
-		}
+	all, err := o.listHelmVersions(ctx, namespace, marks.Application)
+	if err != nil {
+		return pruning.Unread
 	}
-	if current.Name == "" { // Helm is uninstalling, or stores its data elsewhere.
+	current := helmrelease.Current(all)
+	if current == nil { // Helm is uninstalling, or stores its data elsewhere.
 		return pruning.MayRemain
 	}
 
+	presence := o.findInHelmVersion(ctx, current, object)
+	if presence != pruning.Gone || object.Kind != effect.PersistentVolumeClaim {
+		return presence
+	}
+	// A claim that was cloned, or restored from a backup, has Helm's annotations too. Its data stays unless Helm has really had it.
+	for _, earlier := range slices.Backward(all) {
+		switch o.findInHelmVersion(ctx, &earlier, object) {
+		case pruning.MayRemain:
+			return pruning.Gone
+		case pruning.Unread:
+			return pruning.Unread
+		}
+	}
+	return pruning.MayRemain
+}
+
+func (o *Observer) findInHelmVersion(ctx context.Context, version client.Object, object world.ObjectName) pruning.Presence {
 	secret := &corev1.Secret{}
-	if err := o.Live.Get(ctx, client.ObjectKeyFromObject(current), secret); err != nil {
+	if err := o.Live.Get(ctx, client.ObjectKeyFromObject(version), secret); err != nil {
 		return pruning.Unread
 	}
-	if helmrelease.MayHaveService(secret.Data, svc.Name) {
+	if helmrelease.MayHave(secret.Data, object.Kind, object.Name) {
 		return pruning.MayRemain
 	}
 	return pruning.Gone
+}
+
+// listHelmVersions lists the metadata of a Helm release's Secrets.
+func (o *Observer) listHelmVersions(ctx context.Context, namespace, name string) (all []metav1.PartialObjectMetadata, _ error) {
+	filter := &client.ListOptions{Namespace: namespace, LabelSelector: labels.SelectorFromSet(helmrelease.Labels(name))}
+	for found, err := range paging.List[*metav1.PartialObjectMetadata](ctx, o.Live, secretMetadata(), paging.Limits{PageSize: 32}, filter) {
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, metav1.PartialObjectMetadata{
+			ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: found.Name, Labels: helmrelease.OwnLabels(found.Labels)},
+		})
+	}
+	return all, nil
+}
+
+func secretMetadata() *metav1.PartialObjectMetadataList {
+	list := &metav1.PartialObjectMetadataList{}
+	list.SetGroupVersionKind(corev1.SchemeGroupVersion.WithKind("SecretList"))
+	return list
+}
+
+// findDroppedServices finds the listed Services that an upgrade has removed from their chart. It reads each finished upgrade once.
+func (o *Observer) findDroppedServices(ctx context.Context, w *world.World) {
+	ctx, cancel := context.WithTimeout(ctx, autoscalersTimeout)
+	defer cancel()
+	for i := range w.Services {
+		svc := &w.Services[i]
+		isKeptFromHelm := svc.Marks.Tool == application.Helm && len(svc.Marks.Added) > 0
+		if !isKeptFromHelm || !v1alpha2.HasService(w.Spec.Written.Services, svc.Name) {
+			continue
+		}
+		versions := secretMetadata()
+		ofRelease := client.MatchingLabels(helmrelease.Labels(svc.Marks.Application))
+		_ = o.Client.List(ctx, versions, client.InNamespace(w.Release.Namespace), ofRelease) // an error costs only the warning
+		current := helmrelease.Current(versions.Items)
+		if current == nil || !helmrelease.IsDeployed(current.Labels) {
+			continue
+		}
+
+		key := objectKey{w.Release.Namespace, effect.Service, svc.Name}
+		presence, isKnown := o.Memory.servicesInCharts.get(key, versionOf(current))
+		if !isKnown || presence == pruning.Unread {
+			presence = o.findInHelmVersion(ctx, current, world.ObjectName{Kind: effect.Service, Name: svc.Name})
+			o.Memory.servicesInCharts.put(key, versionOf(current), presence)
+		}
+		svc.IsDroppedByChart = presence == pruning.Gone
+	}
 }

@@ -129,10 +129,7 @@ func Votes(rel *v1alpha2.Release, cluster string, v *Verifier) (votes []approval
 	for _, c := range Read(rel, Vote, cluster, v) {
 		if c.Err != nil && !errors.As(c.Err, new(approval.Explanation)) {
 			// The webhook signs only changes, so the voter has to remove the annotation first.
-			withdraw := wording.PluginCommand(rel, "withdraw")
-			if _, hasReceipt := rel.Annotations[Vote.ReceiptPrefix+c.Slot]; !hasReceipt { // the plugin cannot know whose vote it is
-				withdraw = fmt.Sprintf("kubectl annotate release %s -n %s %s-", rel.Name, rel.Namespace, Vote.Prefix+c.Slot)
-			}
+			withdraw := wording.AnnotateCommand(rel, Vote.Prefix+c.Slot+"-")
 			c.Err = approval.Explanation{Reason: c.Err.Error(), Advice: "to vote again, first withdraw the vote", Command: withdraw}
 		}
 		votes = append(votes, approval.Vote{

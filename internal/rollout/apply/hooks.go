@@ -65,7 +65,8 @@ func HooksToWatch(w *world.World) (jobs []string) {
 	}
 	for _, stored := range w.Hooks.InNamespace {
 		isOfOtherChart := stored.Application != "" && w.Application.Name != "" && stored.Application != w.Application.Name
-		if stored.Ran && !stored.Time.Before(lastWrite) && !isOfOtherChart {
+		delaysApply := stored.Ran && !stored.IsOrdinary
+		if delaysApply && !stored.Time.Before(lastWrite) && !isOfOtherChart {
 			jobs = append(jobs, stored.Job)
 		}
 	}

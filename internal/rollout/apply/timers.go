@@ -38,13 +38,8 @@ const (
 	hookPoll = 2 * pause
 )
 
-// These timers delay nothing. They only decide what people are told, so they cover more than one pause.
-const (
-	// WarningLasts is how long the webhook does not repeat a warning for the further objects of an apply.
-	WarningLasts = 2 * pause
-	// unmanagedWorkloadsPoll leaves 20 seconds for the read, so that approvers never see a list that is a minute old.
-	unmanagedWorkloadsPoll = 8 * pause
-)
+// unmanagedWorkloadsPoll delays nothing. It leaves 20 seconds for the read, so that approvers never see a list that is a minute old.
+const unmanagedWorkloadsPoll = 8 * pause
 
 // ExpectsMoreWrites reports whether more writes of the same apply can follow a new candidate. They can if the revision consists of more
 // objects than the Release, or if another object has caused the candidate. A first candidate does not wait, because it replaces no Pods.

@@ -46,7 +46,7 @@ func (c *State) howToRetry() string {
 
 // retryCommand is the kubectl command that requests a retry of the candidate.
 func (c *State) retryCommand() string {
-	return c.in.PluginCommand("retry")
+	return c.in.AnnotateCommand(v1alpha2.RetryAnnotation + "=" + c.Status.Name())
 }
 
 // followCompletedSwitch ends a candidate that was promoted, and halts one that was rolled back.
@@ -111,9 +111,9 @@ func (c *State) haltRolledBackRevision(failed *v1alpha2.ActiveStatus, why string
 	advice := adviceAfterRollback
 	if c.RolledBack.MayBeReinstated(c.in.Now) {
 		advice += ". If the rollback was a mistake, an approver can reinstate the version within 24 hours: " +
-			c.in.PluginCommand("reinstate")
+			c.in.AnnotateCommand(v1alpha2.ReinstateAnnotation+"="+failed.Digest)
 	}
-	c.haltCandidate(v1alpha2.ReasonRolledBack, text.Sentences(text.Clip(why, 600), advice))
+	c.haltCandidate(v1alpha2.ReasonRolledBack, text.Sentences(text.Clip(why, 500), advice))
 }
 
 // abortIfRequested halts the candidate if the abort annotation names it. It does not touch the active revision, and leaves

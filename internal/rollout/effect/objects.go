@@ -9,15 +9,17 @@ import (
 
 // Kinds of the objects that the operator deletes or orphans.
 const (
-	ConfigMap          = "ConfigMap"
-	ControllerRevision = "ControllerRevision"
-	CronJob            = "CronJob"
-	Deployment         = "Deployment"
-	Job                = "Job"
-	Pod                = "Pod"
-	ReplicaSet         = "ReplicaSet"
-	Secret             = "Secret"
-	Service            = "Service"
+	ConfigMap             = "ConfigMap"
+	ControllerRevision    = "ControllerRevision"
+	CronJob               = "CronJob"
+	Deployment            = "Deployment"
+	Job                   = "Job"
+	PersistentVolumeClaim = "PersistentVolumeClaim"
+	Pod                   = "Pod"
+	ReplicaSet            = "ReplicaSet"
+	Secret                = "Secret"
+	Service               = "Service"
+	ServiceAccount        = "ServiceAccount"
 )
 
 // Ref is an object in the namespace of the Release, as a decision read it. A write fails if the object now has another
@@ -46,6 +48,12 @@ type Orphan struct {
 	HasEpoch bool
 	// Protected keeps the labels by which the admission policies protect the object. Otherwise it belongs to people from then on.
 	Protected bool
+}
+
+// MarkDependency writes the annotations of package pruning to an object that Pods need. An empty value removes an annotation.
+type MarkDependency struct {
+	Ref
+	Annotations map[string]string
 }
 
 // CopyRef refers to the copy of a ConfigMap or Secret, unless somebody has changed it.

@@ -120,3 +120,7 @@ func (InheritMetadata) Why() string {
 func (EndDeferral) Why() string {
 	return "the replicas of this Deployment apply to the active revision again"
 }
+
+func (MarkDependency) Why() string {
+	return "Helm and Argo CD must not prune this object while a promoted revision needs it"
+}

@@ -106,6 +106,19 @@ func (g *State) waitForPreparation() *effect.Wait {
 	case g.in.StoredRevision(cand.Digest) == nil:
 		return effect.WaitFor("ControllerRevision %s", revision.ObjectName(g.in.Release.Name, cand.Digest)).Briefly()
 	}
+	return g.waitForListedJobs()
+}
+
+// waitForListedJobs is no fault, because Helm creates a post-upgrade hook only when the Release reports that it is ready.
+//
+//guard:i20
+func (g *State) waitForListedJobs() *effect.Wait {
+	for _, use := range g.in.Spec.Written.HookUses() {
+		if _, hasArrived := g.in.Spec.Hooks[use.JobRef.Name]; !hasArrived && !use.JobRef.Optional && !g.candidate.IsReinstating() {
+			const problem = "Job %s to be created (apply the manifests again, correct the jobRef, or mark it as optional)"
+			return effect.NewWait(v1alpha2.ReasonObjectMissing, problem, use.JobRef.Name).By(v1alpha2.ActorAuthors)
+		}
+	}
 	return nil
 }
 

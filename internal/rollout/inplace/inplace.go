@@ -34,6 +34,7 @@ import (
 	"github.com/countersign/countersign/internal/rollout/effect"
 	"github.com/countersign/countersign/internal/rollout/internal/text"
 	"github.com/countersign/countersign/internal/rollout/world"
+	"github.com/countersign/countersign/internal/workload/unmanaged"
 )
 
 // recheckDelay is when the operator looks at a workload after a write. A write that changes nothing causes no event.
@@ -201,7 +202,14 @@ func (s *State) mayRunBeforePromotion(workload v1alpha2.Workload) bool {
 	}
 	object := InstanceOf(s.in, &workload)
 	isFromEarlierRelease := object.UID != "" && object.Epoch != epochBeforePromotion
-	return !isFromEarlierRelease && !s.in.UnmanagedWorkloads.Judge(&workload.Pod().Spec).Refused()
+	if isFromEarlierRelease {
+		return false
+	}
+	if s.in.UnmanagedWorkloads.Judge(&workload.Pod().Spec).Refused() {
+		s.out.Warn("%s", unmanaged.DescribeDeniedCronJob(source.Name)).Advise("Approve the first revision before its next run")
+		return false
+	}
+	return true
 }
 
 // reportLostRevision leaves the workloads as they are, because the content of the active revision is unknown.

@@ -24,7 +24,6 @@ import (
 	"github.com/countersign/countersign/internal/rollout/serving"
 	"github.com/countersign/countersign/internal/rollout/traffic"
 	"github.com/countersign/countersign/internal/rollout/world"
-	"github.com/countersign/countersign/internal/summary"
 	"github.com/countersign/countersign/internal/workload/budget"
 )
 
@@ -41,6 +40,8 @@ type State struct {
 	outdatedSecrets []string
 	// requiredObjects is the next status.requiredObjects.
 	requiredObjects []v1alpha2.RequiredObject
+	// keptObjects is the next status.keptObjects.
+	keptObjects []v1alpha2.ObjectName
 	// unmanagedWorkloads is the next status.unmanagedWorkloads.
 	unmanagedWorkloads []v1alpha2.UnmanagedWorkloadStatus
 	// SwitchRequest is the switch that a deletion waits for, or nil.
@@ -58,6 +59,7 @@ func newState(in *world.World, services traffic.State, active serving.State, can
 		out:                effect.NewOutput(in),
 		outdatedSecrets:    in.Release.Status.OutdatedSecrets,
 		requiredObjects:    in.Release.Status.RequiredObjects,
+		keptObjects:        in.Release.Status.KeptObjects,
 		unmanagedWorkloads: in.Release.Status.UnmanagedWorkloads,
 		traffic:            services,
 		serving:            active,
@@ -72,6 +74,7 @@ func (u *State) Output() effect.Output { return u.out }
 func (u *State) FillStatus(status *v1alpha2.ReleaseStatus) {
 	status.OutdatedSecrets = u.outdatedSecrets
 	status.RequiredObjects = u.requiredObjects
+	status.KeptObjects = u.keptObjects
 	status.UnmanagedWorkloads = u.unmanagedWorkloads
 }
 
@@ -93,6 +96,8 @@ func Plan(in *world.World, services traffic.State, active serving.State, cand ca
 		u.restoreCopies(running)
 	}
 	u.warnOfPrunedObjects(&status)
+	u.keepDependencies(&status)
+	u.warnOfDroppedServices()
 	u.narrowBudgets()
 	u.inheritMetadata()
 	u.endDeferrals()
@@ -116,20 +121,6 @@ func Plan(in *world.World, services traffic.State, active serving.State, cand ca
 	u.listUnmanagedWorkloads()
 	u.warnOfWhatRollbackLeaves()
 	return u
-}
-
-// warnOfPrunedObjects lists what the promoted revisions need, and warns of the objects that are gone. The operator does not create
-// them again, because somebody may have deleted a ServiceAccount to revoke its rights.
-func (u *State) warnOfPrunedObjects(status *v1alpha2.ReleaseStatus) {
-	u.requiredObjects = u.in.RequiredObjects(status)
-	if len(u.in.PrunedObjects) > 0 {
-		u.out.WakeBy(u.in.Now.Add(world.PollInterval)) // no watch reports these objects
-	}
-	for _, object := range u.requiredObjects {
-		if object.Missing {
-			u.out.Warn("%s", summary.DescribeMissingObject(object)).Advise("Create it again, unless somebody deleted it on purpose")
-		}
-	}
 }
 
 // narrowBudgets makes the PodDisruptionBudgets of the application count only the Pods that serve.

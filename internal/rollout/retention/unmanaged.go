@@ -4,9 +4,12 @@
 package retention
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"time"
+
+	corev1 "k8s.io/api/core/v1"
 
 	"github.com/countersign/countersign/api/v1alpha2"
 	"github.com/countersign/countersign/internal/rollout/apply"
@@ -55,6 +58,9 @@ func (u *State) listUnmanagedWorkloads() {
 		hooks = u.hooksOutsideApproval()
 	}
 
+	for i := range workloads {
+		u.checkRoute(&workloads[i])
+	}
 	all := slices.Concat(hooks, workloads)
 	if len(all) > maxUnmanagedWorkloads {
 		all = append(all[:maxUnmanagedWorkloads-1], v1alpha2.UnmanagedWorkloadStatus{Kind: "object", State: v1alpha2.WorkloadUnread})
@@ -68,11 +74,39 @@ func (u *State) listUnmanagedWorkloads() {
 	for _, job := range hooks {
 		switch use := u.in.Spec.Written.UseOfHook(job.Name); {
 		case job.State == v1alpha2.HookSkipped:
-			u.out.Warn("%s", summary.DescribeUnmanagedWorkload(job)).Advise("Name it in the jobRef of a step, or turn it off")
+			u.out.Warn("%s", summary.DescribeUnmanagedWorkload(job)).Advise("Name it in a jobRef in spec.prePromotionJobs, or remove it")
 		case use != nil:
 			u.out.Warn("%s", summary.DescribeUnmanagedWorkload(job)).
 				Advise("The Release did not name it yet, or the webhook did not answer. That run does not count for %s", use)
 		}
+	}
+}
+
+// ownBackends returns the backends that are Services of the Release.
+func (u *State) ownBackends(backends []string) (own []string) {
+	for _, backend := range backends {
+		if name, _, _ := strings.Cut(backend, ":"); u.in.Service(name) != nil {
+			own = append(own, backend)
+		}
+	}
+	return own
+}
+
+// checkRoute sets the Problem of a route. A route changes with the apply, but the ports of a Service change only with a switch. So a
+// new port number breaks the route until the promotion, and again after a rollback.
+func (u *State) checkRoute(route *v1alpha2.UnmanagedWorkloadStatus) {
+	route.Problem = ""
+	for _, backend := range route.Backends {
+		name, port, _ := strings.Cut(backend, ":")
+		isThatPort := func(p corev1.ServicePort) bool { return p.Name == port || fmt.Sprint(p.Port) == port }
+		if svc := u.in.Service(name); svc != nil && svc.Exists && !slices.ContainsFunc(svc.Ports, isThatPort) {
+			route.Problem = fmt.Sprintf("Service %s has no port %s", name, port)
+		}
+	}
+	if route.Problem != "" {
+		u.out.WakeBy(u.in.Now.Add(world.PollInterval)) // no watch reports its fix
+		u.out.Warn("%s", summary.DescribeUnmanagedWorkload(*route)).
+			Advise("A Service gets new ports only with a promotion. Refer to the port by a name that both revisions have")
 	}
 }
 
@@ -90,6 +124,7 @@ func (u *State) warnOfWhatRollbackLeaves() {
 func (u *State) compareWithLastPromotion(stored []v1alpha2.UnmanagedWorkloadStatus) (workloads []v1alpha2.UnmanagedWorkloadStatus) {
 	for _, found := range u.in.Application.Workloads {
 		workload := v1alpha2.UnmanagedWorkloadStatus{Kind: found.Kind, Name: found.Name, Hash: found.Hash}
+		workload.Backends = u.ownBackends(found.Backends)
 		isSame := func(old *v1alpha2.UnmanagedWorkloadStatus) bool {
 			return old.Kind == found.Kind && old.Name == found.Name
 		}
@@ -117,6 +152,7 @@ func (u *State) compareWithLastPromotion(stored []v1alpha2.UnmanagedWorkloadStat
 		case rulekinds.Has(old.Kind): // A workload also leaves the list when a Release names it.
 			old.State = v1alpha2.WorkloadRemoved
 			old.Hash = ""
+			old.Backends = nil
 			workloads = append(workloads, old)
 		}
 	}
@@ -130,7 +166,7 @@ func (u *State) compareWithLastPromotion(stored []v1alpha2.UnmanagedWorkloadStat
 	return workloads
 }
 
-// hooksOutsideApproval lists the hook Jobs since the last switch that have run without an approval, or that will never run. The
+// hooksOutsideApproval lists the Jobs of the chart since the last switch that have run without an approval, or that will never run. The
 // operator soon forgets a hook that no step names, so its entry stays as long as there is a candidate.
 func (u *State) hooksOutsideApproval() (hooks []v1alpha2.UnmanagedWorkloadStatus) {
 	inNamespace := u.in.Hooks.InNamespace

@@ -142,7 +142,7 @@ func (s *State) reportFailureWithoutPrevious(why string) {
 	if rolledBack := s.in.Release.Status.RolledBack; rolledBack.MayBeReinstated(s.in.Now) {
 		s.out.WakeBy(rolledBack.ReinstateDeadline.Time) // the advice changes
 		alarm.Advise("The operator never returns to a rolled-back version by itself. If that version was better, reinstate it: %s",
-			s.in.PluginCommand("reinstate"))
+			s.in.AnnotateCommand(v1alpha2.ReinstateAnnotation+"="+rolledBack.Digest))
 		return
 	}
 	alarm.Advise("The operator cannot roll back, because there is no previous revision. Check the active Pods: %s",

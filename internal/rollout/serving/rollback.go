@@ -292,10 +292,7 @@ func (s *State) reportImpossibleRollback(requester, digest, because string) *eff
 
 // rollbackCommand returns the command that requests a rollback.
 func (s *State) rollbackCommand() string {
-	if s.Active.Irreversible {
-		return s.in.PluginCommand("rollback", "--irreversible")
-	}
-	return s.in.PluginCommand("rollback")
+	return s.in.AnnotateCommand(v1alpha2.RollbackAnnotation + "=" + s.Active.RollbackRequest())
 }
 
 // howToWithdrawRequest says how to withdraw the request for a rollback.

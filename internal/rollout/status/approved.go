@@ -54,7 +54,7 @@ func (r *report) approvedCondition() condition {
 			r.in.IrreversibleWarning(),
 			r.breakGlassMessage(),
 			r.exclusionsNote(),
-			"To review and approve it: "+r.in.PluginCommand("approve"),
+			"status.review has the changes, and the kubectl annotate command that approves them",
 		))
 	case verdict.Reason == v1alpha2.ReasonPreconditionNotMet && r.gate.UnmetPrecondition() != nil:
 		return conditionFalse(verdict.Reason, text.Sentences(

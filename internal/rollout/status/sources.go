@@ -9,10 +9,11 @@ import (
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha2"
-	"github.com/countersign/countersign/internal/rollout/candidate"
+	"github.com/countersign/countersign/internal/approval"
 	"github.com/countersign/countersign/internal/rollout/effect"
 	"github.com/countersign/countersign/internal/rollout/world"
 	"github.com/countersign/countersign/internal/summary"
+	"github.com/countersign/countersign/internal/text/wording"
 	"github.com/countersign/countersign/internal/workload/mirror"
 )
 
@@ -29,8 +30,11 @@ func (r *report) reportToSources() {
 			continue
 		}
 		pods := r.serving.MirroredPods(source, candidateWaits)
-		// The source of an in-place workload is always complete, because its Pods start only with the promotion.
-		if r.in.Spec.Workload(source.Workload).Strategy == v1alpha2.BlueGreen && !r.serving.ServesTemplateOf(source) {
+		switch {
+		case r.serving.ServesTemplateOf(source):
+		case r.hasStopped(source):
+			pods.Rollout, pods.Message = r.describeStop(source)
+		case r.in.Spec.Workload(source.Workload).Strategy == v1alpha2.BlueGreen: // In-place Pods start only with the promotion.
 			pods.StalledSince = r.stalledSince(source)
 			pods.Rollout, pods.Message = r.describeRollout(source, pods.StalledSince)
 		}
@@ -41,9 +45,38 @@ func (r *report) reportToSources() {
 	}
 }
 
-// describeRollout says how far a template has got that does not serve. A pipeline waits while the rollout is in progress, so
-// only the start and the tests of a candidate count as progress. Some workers wait for a complete rollout before they start,
-// so a veto or a rollback is no failure.
+// hasStopped reports whether the candidate with the template of a source has failed, or was rejected, aborted or rolled back.
+func (r *report) hasStopped(source world.Source) bool {
+	cand := r.status.Candidate
+	if cand == nil || !slices.Contains(cand.Sources, source.Ref()) {
+		return false
+	}
+	return cand.Halted != nil || r.gate.Verdict.Outcome == approval.Rejected
+}
+
+// describeStop fails the rollout of a stopped template. After a rollback, that waits until the in-place workloads are available again,
+// because some of them have an init container that waits for this rollout.
+func (r *report) describeStop(source world.Source) (state mirror.Rollout, message string) {
+	phase := v1alpha2.PhaseRejected
+	halted := r.status.Candidate.Halted
+	if halted != nil {
+		phase = halted.Phase()
+	}
+	message = r.describeTemplate(phase.Outcome())
+
+	isRestoring := phase == v1alpha2.PhaseRolledBack && r.serving.InPlace.WaitingFor != ""
+	if isRestoring && source.MirroredPods.Rollout != mirror.Failed && !r.hasMissedDeadline(halted.Time.Time) {
+		return mirror.Complete, message
+	}
+	return mirror.Failed, message
+}
+
+func (r *report) describeTemplate(outcome string) string {
+	return fmt.Sprintf("%s, and this template %s. Details: %s", r.whatServes(), outcome, wording.DescribeCommand(&r.in.Release))
+}
+
+// describeRollout says how far a template has got that does not serve yet. A pipeline waits while the rollout is in progress, so
+// only the start and the tests of a candidate count as progress.
 func (r *report) describeRollout(source world.Source, stalledSince int64) (state mirror.Rollout, message string) {
 	cand := r.status.Candidate
 	phase := r.status.Phase
@@ -63,13 +96,6 @@ func (r *report) describeRollout(source world.Source, stalledSince int64) (state
 	state = mirror.Complete
 	outcome := "waits"
 	switch {
-	case cand != nil && cand.Halted != nil:
-		outcome = "is halted (" + candidate.HaltPhrases[cand.Halted.Reason] + ")"
-		if slices.Contains(failuresOfStart, cand.Halted.Reason) {
-			state = mirror.Failed
-		}
-	case phase == v1alpha2.PhaseRejected:
-		outcome = "is rejected"
 	case phase != v1alpha2.PhasePreparing && phase != v1alpha2.PhaseTesting:
 	case stalledSince != 0 && r.hasMissedDeadline(time.Unix(stalledSince, 0)):
 		state = mirror.Failed
@@ -78,16 +104,11 @@ func (r *report) describeRollout(source world.Source, stalledSince int64) (state
 		state = mirror.InProgress
 		outcome = "is starting"
 	}
-	return state, fmt.Sprintf("%s, and this template %s. Details: %s", r.whatServes(), outcome, r.in.PluginCommand("status"))
+	return state, r.describeTemplate(outcome)
 }
 
 // In phasesThatDelayCandidates, a new template waits for something else than its own start.
 var phasesThatDelayCandidates = []v1alpha2.Phase{v1alpha2.PhaseObserving, v1alpha2.PhasePaused, v1alpha2.PhaseDeleting}
-
-// failuresOfStart are the reasons for which the operator halts a candidate while it starts, is tested or runs its steps.
-var failuresOfStart = []string{
-	v1alpha2.ReasonCheckFailed, v1alpha2.ReasonProgressDeadlineExceeded, v1alpha2.ReasonImageDigestLost, v1alpha2.ReasonStepFailed,
-}
 
 // stalledSince returns since when a fault keeps the newest template of a Deployment from starting, or 0.
 func (r *report) stalledSince(source world.Source) int64 {

@@ -149,6 +149,8 @@ func (r *report) fillSummary() {
 	status.Blockers = r.listBlockers()
 	status.WaitingFor = text.Clip(r.waitingFor(), 256)
 	status.MissingApprovals = text.Clip(gate.MissingSeatsPhrase(r.gate.Verdict), 256)
+	status.Review = r.review()
+	status.ToRollBack = r.rollbackCommand()
 	status.Conditions = slices.Clone(before.Conditions)
 	r.setConditions()
 }

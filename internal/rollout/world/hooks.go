@@ -89,6 +89,8 @@ type UnmanagedWorkload struct {
 	// Hash identifies its Pod template or its rules.
 	Hash         string
 	CreationTime time.Time
+	// Backends are the rulekinds.Backends of a route.
+	Backends []string
 }
 
 // Application is the Helm release or GitOps application of a Release.

@@ -53,9 +53,9 @@ func (w *World) PluginCommand(verb string, flags ...string) string {
 	return wording.PluginCommand(&w.Release, verb, flags...)
 }
 
-// AnnotateCommand is the command that sets or removes an annotation of the Release, for which the plugin has no command.
+// AnnotateCommand returns the kubectl command for an assignment such as KEY=VALUE, or KEY- to remove an annotation of the Release.
 func (w *World) AnnotateCommand(assignment string) string {
-	return fmt.Sprintf("kubectl annotate release %s -n %s --overwrite %s", w.Release.Name, w.Release.Namespace, assignment)
+	return wording.AnnotateCommand(&w.Release, assignment)
 }
 
 // PodsCommand is the command that shows the Pods of a revision with a color.

@@ -12,10 +12,30 @@ import (
 	"github.com/countersign/countersign/api/v1alpha2"
 	"github.com/countersign/countersign/internal/revision/configcopy"
 	"github.com/countersign/countersign/internal/revision/resolved"
+	"github.com/countersign/countersign/internal/workload/pruning"
 )
 
 // ObjectName names an object in the namespace of the Release.
-type ObjectName struct{ Kind, Name string }
+type ObjectName = v1alpha2.ObjectName
+
+// Dependency is a required object that can have the marks of package pruning.
+type Dependency struct {
+	ObjectName
+	UID   string
+	Marks pruning.Marks
+	// IsUnread is true if the read has failed, so that the other fields are empty.
+	IsUnread bool
+	// Presence is read only for a marked object that no revision needs.
+	Presence pruning.Presence
+}
+
+// NeedsObject reports whether the active revision needs an object, or the previous one during the observation.
+func (w *World) NeedsObject(status *v1alpha2.ReleaseStatus, name ObjectName) bool {
+	isObserving := status.Active != nil && status.Active.CompletionTime == nil
+	return slices.ContainsFunc(w.RequiredObjects(status), func(object v1alpha2.RequiredObject) bool {
+		return object.Kind == name.Kind && object.Name == name.Name && (isObserving || !object.OnlyForRollback)
+	})
+}
 
 // maxRequiredObjects is the limit of status.requiredObjects.
 const maxRequiredObjects = 64
@@ -64,7 +84,7 @@ func (w *World) DeletedClaimOf(color v1alpha2.Color) string {
 	for _, deployment := range w.InColors(color) {
 		for _, volume := range deployment.Template.Spec.Volumes {
 			claim := volume.PersistentVolumeClaim
-			if claim != nil && w.PrunedObjects[ObjectName{"PersistentVolumeClaim", claim.ClaimName}] {
+			if claim != nil && w.PrunedObjects[ObjectName{Kind: "PersistentVolumeClaim", Name: claim.ClaimName}] {
 				return claim.ClaimName
 			}
 		}
@@ -79,14 +99,14 @@ func ObjectsThatPodsNeed(spec resolved.Spec) (objects []ObjectName) {
 		template := workload.Pod()
 		pod := &template.Spec
 		if name := pod.ServiceAccountName; name != "" && name != "default" { // Kubernetes creates that one again
-			objects = append(objects, ObjectName{"ServiceAccount", name})
+			objects = append(objects, ObjectName{Kind: "ServiceAccount", Name: name})
 		}
 		for _, secret := range pod.ImagePullSecrets {
-			objects = append(objects, ObjectName{string(v1alpha2.Secret), secret.Name})
+			objects = append(objects, ObjectName{Kind: string(v1alpha2.Secret), Name: secret.Name})
 		}
 		for _, volume := range pod.Volumes {
 			if claim := volume.PersistentVolumeClaim; claim != nil {
-				objects = append(objects, ObjectName{"PersistentVolumeClaim", claim.ClaimName})
+				objects = append(objects, ObjectName{Kind: "PersistentVolumeClaim", Name: claim.ClaimName})
 			}
 		}
 		if spec.Written.Config == nil {
@@ -94,7 +114,7 @@ func ObjectsThatPodsNeed(spec resolved.Spec) (objects []ObjectName) {
 		}
 		for _, source := range configcopy.Sources(*template) {
 			if source.Required != "" && slices.Contains(spec.Written.Config.Live, source.ConfigRef) {
-				objects = append(objects, ObjectName{string(source.Kind), source.Name})
+				objects = append(objects, ObjectName{Kind: string(source.Kind), Name: source.Name})
 			}
 		}
 	}

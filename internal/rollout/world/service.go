@@ -66,8 +66,10 @@ type Service struct {
 	// Marks keep its tool from pruning it. Presence says whether that tool still has it.
 	Marks    pruning.Marks
 	Presence pruning.Presence
-	Manifest Manifest
-	Preview  Preview
+	// IsDroppedByChart is true if the Release lists the Service, but the last Helm upgrade no longer has it.
+	IsDroppedByChart bool
+	Manifest         Manifest
+	Preview          Preview
 }
 
 // Slot returns the slot that the Service selects, or the zero value.

@@ -18,6 +18,7 @@ import (
 	"github.com/countersign/countersign/internal/approval"
 	"github.com/countersign/countersign/internal/approval/identity"
 	"github.com/countersign/countersign/internal/approval/provenance"
+	"github.com/countersign/countersign/internal/revision"
 	"github.com/countersign/countersign/internal/revision/configcopy"
 	"github.com/countersign/countersign/internal/revision/resolved"
 	"github.com/countersign/countersign/internal/text/textdiff"
@@ -52,6 +53,8 @@ type Inputs struct {
 	Secrets configcopy.Secrets
 	// Settings identifies the lines of the ConfigMaps of all revisions, by the hash of their data.
 	Settings map[string][]textdiff.Setting
+	// ConfigMapKeys has revision.WithoutValues of the same ConfigMaps.
+	ConfigMapKeys revision.ConfigMaps
 	// Hooks are the hook Jobs that Helm or Argo CD has created.
 	Hooks Hooks
 	// CheckTemplates that the spec or a precondition uses, by name. Spec already has the content of its own.
@@ -121,6 +124,8 @@ type Workloads struct {
 	// PrunedObjects has the objects that a promoted revision needs, and that a tool may have deleted. The value is true
 	// if the object is gone.
 	PrunedObjects map[ObjectName]bool
+	// Dependencies are the required objects that need the marks of package pruning, or still have them.
+	Dependencies []Dependency
 	// Autoscalers are those that do not work as their owners expect.
 	Autoscalers []Autoscaler
 }

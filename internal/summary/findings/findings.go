@@ -12,6 +12,7 @@ package findings
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -64,6 +65,7 @@ func Of(s Input) []Finding {
 	}
 	return slices.Concat(
 		ofColors,
+		s.waitsForRollout(),
 		s.missingOverlap(),
 		s.hookWithOtherTag(),
 		s.forcedSync(),
@@ -111,6 +113,27 @@ func sharedVolumeClaim(workload resolved.Workload) []Finding {
 		Advice:      "With access mode ReadWriteOncePod, the next revision could not start (docs/comparison.md)",
 		OnlyAtWrite: true,
 	}}
+}
+
+// rolloutStatus matches that command of kubectl, also in a shell script.
+var rolloutStatus = regexp.MustCompile(`\brollout\s+status\b`)
+
+// The rollout of a Deployment in spec.workloads is that of its newest template, which can fail while the active revision keeps serving.
+func (s Input) waitsForRollout() (found []Finding) {
+	for _, workload := range s.Spec.Workloads {
+		for _, container := range workload.Pod().Spec.InitContainers {
+			if !rolloutStatus.MatchString(strings.Join(slices.Concat(container.Command, container.Args), " ")) {
+				continue
+			}
+			found = append(found, Finding{
+				ID: "RolloutStatus/" + workload.Name + "/" + container.Name,
+				Problem: "Init container " + container.Name + " of " + workload.Name + " runs kubectl rollout status, " +
+					"so its Pods cannot restart while a newer template is failed, rejected or rolled back",
+				Advice: "Use kubectl wait --for=condition=Available deployment/NAME instead",
+			})
+		}
+	}
+	return found
 }
 
 func (s Input) missingOverlap() []Finding {

@@ -22,6 +22,22 @@ func PluginCommand(rel *v1alpha2.Release, verb string, flags ...string) string {
 	return strings.Join(append([]string{"kubectl countersign", verb, rel.Name, "-n", rel.Namespace}, flags...), " ")
 }
 
+// DescribeCommand returns the kubectl command that shows a Release with its next steps.
+func DescribeCommand(rel *v1alpha2.Release) string {
+	return fmt.Sprintf("kubectl describe release %s -n %s", rel.Name, rel.Namespace)
+}
+
+// AnnotateCommand returns the kubectl command for an assignment such as KEY=VALUE, or KEY- to remove an annotation.
+func AnnotateCommand(rel *v1alpha2.Release, assignment string) string {
+	return fmt.Sprintf("kubectl annotate release %s -n %s --overwrite %s", rel.Name, rel.Namespace, assignment)
+}
+
+// VoteCommand returns the kubectl command for an approval or a rejection. The shell supplies the name in the annotation key, which only
+// has to differ between approvers, so the command works as it is.
+func VoteCommand(rel *v1alpha2.Release, value string) string {
+	return AnnotateCommand(rel, v1alpha2.VotePrefix+"$USER="+value)
+}
+
 // Plural returns a number with its noun, for example 1 Release or 2 Releases.
 func Plural(n int, noun string) string {
 	if n == 1 {

@@ -13,6 +13,8 @@ import (
 	"io"
 	"strconv"
 	"strings"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
 // maxBytes limits the decompressed size of a Helm release.
@@ -21,13 +23,44 @@ const maxBytes = 16 << 20
 // SecretType is the type of these Secrets.
 const SecretType = "helm.sh/release.v1"
 
+// NameLabel has the name of the Helm release.
+const NameLabel = "name"
+
 // Labels returns the labels that all Secrets of a Helm release have.
-func Labels(name string) map[string]string { return map[string]string{"owner": "helm", "name": name} }
+func Labels(name string) map[string]string {
+	return map[string]string{"owner": "helm", NameLabel: name}
+}
+
+// OwnLabels returns those labels of a Secret that this package reads. It is nil unless the Secret belongs to Helm.
+func OwnLabels(labels map[string]string) map[string]string {
+	if labels["owner"] != "helm" {
+		return nil
+	}
+	own := Labels(labels[NameLabel])
+	own["status"] = labels["status"]
+	own["version"] = labels["version"]
+	return own
+}
+
+// IsDeployed reports whether a Secret with these labels has the result of the last successful upgrade.
+func IsDeployed(labels map[string]string) bool { return labels["status"] == "deployed" }
+
+// Current returns the Secret with the largest CurrentVersion, or nil if none has one.
+func Current(secrets []metav1.PartialObjectMetadata) (current *metav1.PartialObjectMetadata) {
+	newest := 0
+	for i := range secrets {
+		if version := CurrentVersion(secrets[i].Labels); version > newest {
+			current = &secrets[i]
+			newest = version
+		}
+	}
+	return current
+}
 
 // CurrentVersion returns the number of the version in a Secret with these labels. It is 0 unless Helm has applied that version last,
 // or is applying it now.
 func CurrentVersion(labels map[string]string) int {
-	if status := labels["status"]; status != "deployed" && !strings.HasPrefix(status, "pending-") {
+	if !IsDeployed(labels) && !strings.HasPrefix(labels["status"], "pending-") {
 		return 0
 	}
 	version, _ := strconv.Atoi(labels["version"]) // 0 if it is no number

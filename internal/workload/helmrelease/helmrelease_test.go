@@ -51,7 +51,7 @@ func TestMayHaveService(t *testing.T) {
 		},
 	} {
 		for _, manifest := range manifests {
-			if got := MayHaveService(withManifest(manifest), "api"); got != want {
+			if got := MayHave(withManifest(manifest), "Service", "api"); got != want {
 				t.Errorf("got %t for:\n%.200s", got, manifest)
 			}
 		}
@@ -76,7 +76,7 @@ func TestMayHaveServiceUsesConstantMemory(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			memsizetest.ExpectAtMost(t, 256<<10, func() {
-				if got := MayHaveService(test.data, "pay"); got != test.want {
+				if got := MayHave(test.data, "Service", "pay"); got != test.want {
 					t.Errorf("got %t, want %t", got, test.want)
 				}
 			})

@@ -10,20 +10,20 @@ import (
 	"io"
 )
 
-// maxLine is how many bytes of a manifest line MayHaveService examines.
+// maxLine is how many bytes of a manifest line MayHave examines.
 const maxLine = 4096
 
-// MayHaveService reports whether the Helm release in the data of a Secret may contain a Service. It scans the release in constant
-// memory, without a YAML parser. If it cannot rule the Service out, for example in damaged or oversized data, it returns true.
+// MayHave reports whether the Helm release in the data of a Secret may contain an object. It scans the release in constant
+// memory, without a YAML parser. If it cannot rule the object out, for example in damaged or oversized data, it returns true.
 //
 //guard:i2
-func MayHaveService(data map[string][]byte, name string) bool {
+func MayHave(data map[string][]byte, kind, name string) bool {
 	stream, err := decompress(data)
 	if err != nil {
 		return true
 	}
 	in := bufio.NewReader(stream)
-	search := serviceSearch{name: []byte(name)}
+	search := objectSearch{kind: []byte(kind), name: []byte(name)}
 	line := make([]byte, 0, maxLine)
 	hasManifest := false
 	for !search.found {
@@ -85,31 +85,31 @@ func readLine(in *bufio.Reader, line []byte) (_ []byte, isLast bool, _ error) {
 	}
 }
 
-// serviceSearch looks for a YAML document that mentions the name, and does not plainly declare another kind or name.
-type serviceSearch struct {
-	name  []byte
-	found bool
+// objectSearch looks for a YAML document that mentions the name, and does not plainly declare another kind or name.
+type objectSearch struct {
+	kind, name []byte
+	found      bool
 	document
 }
 
 // document is what the lines of the current YAML document have shown.
 type document struct {
-	mentionsName, mentionsService         bool
-	isService, hasOtherKind, hasOtherName bool
-	inMetadata                            bool
+	mentionsName, mentionsKind          bool
+	hasKind, hasOtherKind, hasOtherName bool
+	inMetadata                          bool
 	// metadataIndent is the indentation of the fields in metadata, or 0 before the first one.
 	metadataIndent int
 }
 
-func (s *serviceSearch) endDocument() {
-	isOtherObject := s.hasOtherKind || (s.isService && s.hasOtherName)
-	if s.mentionsName && s.mentionsService && !isOtherObject {
+func (s *objectSearch) endDocument() {
+	isOtherObject := s.hasOtherKind || (s.hasKind && s.hasOtherName)
+	if s.mentionsName && s.mentionsKind && !isOtherObject {
 		s.found = true
 	}
 	s.document = document{}
 }
 
-func (s *serviceSearch) addLine(line []byte) {
+func (s *objectSearch) addLine(line []byte) {
 	if bytes.HasPrefix(line, []byte("---")) {
 		s.endDocument()
 	}
@@ -119,7 +119,7 @@ func (s *serviceSearch) addLine(line []byte) {
 	}
 	isTruncated := len(line) == maxLine
 	s.mentionsName = s.mentionsName || isTruncated || bytes.Contains(text, s.name)
-	s.mentionsService = s.mentionsService || isTruncated || bytes.Contains(text, []byte("Service"))
+	s.mentionsKind = s.mentionsKind || isTruncated || bytes.Contains(text, s.kind)
 
 	indent := len(line) - len(text)
 	if s.metadataIndent == 0 {
@@ -131,15 +131,15 @@ func (s *serviceSearch) addLine(line []byte) {
 		s.metadataIndent = 0
 		s.readName(text, "metadata: {name:")
 		if kind, ok := plainValue(text, "kind:"); ok {
-			s.isService = string(kind) == "Service"
-			s.hasOtherKind = len(kind) > 0 && !s.isService && !bytes.HasSuffix(kind, []byte("List"))
+			s.hasKind = bytes.Equal(kind, s.kind)
+			s.hasOtherKind = len(kind) > 0 && !s.hasKind && !bytes.HasSuffix(kind, []byte("List"))
 		}
 	case s.inMetadata && indent == s.metadataIndent:
 		s.readName(text, "name:")
 	}
 }
 
-func (s *serviceSearch) readName(text []byte, prefix string) {
+func (s *objectSearch) readName(text []byte, prefix string) {
 	if name, ok := plainValue(text, prefix); ok {
 		s.hasOtherName = len(name) > 0 && !bytes.Equal(name, s.name)
 	}

@@ -1,8 +1,8 @@
 // Copyright The Countersign Authors.
 // SPDX-License-Identifier: Apache-2.0
 
-// Package hook has the rules for a Job that Helm or Argo CD runs as a hook, and that a step names. The tool creates such a Job
-// before anybody has approved, waits for its end, and often deletes it. So the Job takes this way:
+// Package hook has the rules for a Job of the manifests that a jobRef names. It is usually a Helm or Argo CD hook, and an ordinary Job is
+// treated like one. The tool creates the Job before the approval, waits for its end, and often deletes it. So the Job takes this way:
 //
 //	the tool     creates the Job, and waits
 //	the webhook  signs who created it, and makes it start no Pod (Hold)
@@ -104,6 +104,22 @@ func IsOfDeployment(object metav1.Object) bool {
 	return time != NoHook && time != AtOtherEvents
 }
 
+// IsOfApplication reports whether a Job comes with the manifests of an application, as a hook or as an ordinary object. It is false for
+// a Job that a controller creates, or kubectl create job, unless the webhook has held it for a jobRef.
+func IsOfApplication(job metav1.Object) bool {
+	annotations := job.GetAnnotations()
+	isApplied := application.Of(job) != "" || annotations[corev1.LastAppliedConfigAnnotation] != ""
+	isHeld := annotations[v1alpha2.HookAnnotation] != ""
+	isOrdinary := TimeOf(job) == NoHook && (isApplied || isHeld)
+	return metav1.GetControllerOfNoCopy(job) == nil && (isOrdinary || IsOfDeployment(job))
+}
+
+// PrecedesInstallation reports whether a tool creates a Job for the first installation too, and before it waits for the application.
+func PrecedesInstallation(job metav1.Object) bool {
+	annotations := job.GetAnnotations()
+	return TimeOf(job) == NoHook || listsAny(annotations[helmEvents], "pre-install") || listsAny(annotations[argoPhases], "PreSync", "Sync")
+}
+
 // IsTest reports whether helm test creates an object.
 func IsTest(object metav1.Object) bool {
 	return listsAny(object.GetAnnotations()[helmEvents], "test", "test-success")
@@ -124,9 +140,6 @@ func endsWithSuccess(object metav1.Object) bool {
 func Problem(job *batchv1.Job, account metav1.Object) string {
 	const useCommand = "give the step a command or a job.template, and turn the Job off"
 	switch time := TimeOf(job); {
-	case time == NoHook:
-		return fmt.Sprintf("Job %s is no hook, so it would not arrive with each version. "+
-			"Annotate it with %s: pre-install,pre-upgrade, or %s", job.Name, helmEvents, useCommand)
 	case time == AtInstallation || time == AtOtherEvents:
 		return fmt.Sprintf("Job %s is no hook for upgrades, but a step runs for each version. Add pre-upgrade to its annotation %s, "+
 			"or remove the step", job.Name, helmEvents)
@@ -187,6 +200,8 @@ func Hash(content v1alpha2.StepJob) string {
 const (
 	// Held is a Job that waits until the operator has stored it.
 	Held = "held"
+	// HeldUntilNamed is an ordinary Job that also waits until a jobRef names it. It must not look complete if nothing will run it.
+	HeldUntilNamed = "held-until-named"
 	// Completed is a Job that ends without a Pod.
 	Completed = "completed"
 )
@@ -207,6 +222,9 @@ func Hold(job *batchv1.Job) {
 	job.Spec.Completions = new(int32(1))
 	job.Spec.CompletionMode = new(batchv1.IndexedCompletion)
 	metav1.SetMetaDataAnnotation(&job.ObjectMeta, v1alpha2.HookAnnotation, Held)
+	if TimeOf(job) == NoHook {
+		job.Annotations[v1alpha2.HookAnnotation] = HeldUntilNamed
+	}
 }
 
 // MayHaveRun reports whether a Job has had a Pod, or can start one. It does not rely on the annotation, which people can write.

@@ -41,6 +41,8 @@ type Stored struct {
 	Problem string `json:"problem,omitempty"`
 	// IsNamed is true if a step of any Release named the Job when the operator stored it.
 	IsNamed bool `json:"isNamed,omitempty"`
+	// IsOrdinary is true for a Job without a hook annotation. Its tool does not wait for it before the other objects.
+	IsOrdinary bool `json:"isOrdinary,omitempty"`
 	// IsAfterUpgrade is true for a post-upgrade hook.
 	IsAfterUpgrade bool `json:"isAfterUpgrade,omitempty"`
 	// Config are the ConfigMaps and Secrets of the Job that are hooks too.

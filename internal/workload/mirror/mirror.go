@@ -12,7 +12,8 @@
 //	webhook    replaces each status that somebody writes by the result of Status
 //
 // Pipelines trust the exit code of kubectl rollout status and of Helm. So the status also shows a rollout in progress while
-// the candidate starts, and a failed rollout if it does not. It never shows that a candidate waits for people.
+// the candidate starts, and a failed rollout if it fails, or is rejected, aborted or rolled back. It never shows that a candidate
+// waits for people.
 //
 // The write of the Deployment controller then changes nothing, so the controller does not repeat it. While the
 // webhook is down, the Deployment can show 0/3 again.

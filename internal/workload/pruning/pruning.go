@@ -1,17 +1,17 @@
 // Copyright The Countersign Authors.
 // SPDX-License-Identifier: Apache-2.0
 
-// Package pruning keeps a Service that an upgrade removes, for as long as the serving version needs it. The tools delete such an
+// Package pruning keeps an object that an upgrade removes, for as long as the serving version needs it. The tools delete such an
 // object at once. If admission refused that, the upgrade would fail. With a finalizer, Argo CD would wait, and nobody could undo
 // the deletion. But each tool leaves an object that has certain annotations in the cluster. So the operator adds these marks:
 //
-//	tool     mark                                           after a promotion has removed the Service
+//	tool     mark                                           after a promotion has removed the object
 //	Helm     helm.sh/resource-policy: keep                  the operator deletes it, if the Helm release no longer has it
 //	Argo CD  argocd.argoproj.io/sync-options: Prune=false   the operator removes the mark, and Argo CD prunes it
 //	Flux     kustomize.toolkit.fluxcd.io/prune: disabled    the operator deletes it, if its selector matches no Pod
 //
 // Helm and Argo CD ignore these marks when they uninstall. Flux does not, and an application runs as long as it has a routed
-// Service. So under Flux, the Services of the first workload get no marks.
+// Service. So under Flux, the Services of the first workload get no marks, and neither do the objects that Pods need.
 package pruning
 
 import (
@@ -19,7 +19,7 @@ import (
 	"slices"
 	"strings"
 
-	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/countersign/countersign/internal/workload/application"
 )
@@ -42,7 +42,7 @@ func Annotations() []string {
 	return keys
 }
 
-// Marks describes the marks of one Service.
+// Marks describes the marks of one object.
 type Marks struct {
 	Tool application.Tool
 	// Application is the name of its Helm release or GitOps application.
@@ -51,14 +51,15 @@ type Marks struct {
 	Added, Wanted []string
 }
 
-// MarksOf reads the marks of a Service.
-func MarksOf(svc *corev1.Service) Marks {
-	m := Marks{Tool: application.ToolOf(svc), Application: application.Of(svc)}
-	listed := strings.Split(svc.Annotations[addedAnnotation], ",")
+// MarksOf reads the marks of an object.
+func MarksOf(object metav1.Object) Marks {
+	m := Marks{Tool: application.ToolOf(object), Application: application.Of(object)}
+	annotations := object.GetAnnotations()
+	listed := strings.Split(annotations[addedAnnotation], ",")
 	for tool, marks := range marksOfTool {
 		for key, value := range marks {
-			isAdded := slices.Contains(listed, key) && svc.Annotations[key] == value
-			belongsToTeam := svc.Annotations[key] != "" && !isAdded
+			isAdded := slices.Contains(listed, key) && annotations[key] == value
+			belongsToTeam := annotations[key] != "" && !isAdded
 			if isAdded {
 				m.Added = append(m.Added, key)
 			}
@@ -72,7 +73,7 @@ func MarksOf(svc *corev1.Service) Marks {
 	return m
 }
 
-// Addition returns the annotations that give the Service its marks, or nil if it has them. An empty value removes a key.
+// Addition returns the annotations that give the object its marks, or nil if it has them. An empty value removes a key.
 func (m Marks) Addition() map[string]string {
 	if slices.Equal(m.Added, m.Wanted) {
 		return nil
@@ -90,15 +91,15 @@ func (m Marks) Addition() map[string]string {
 // Removal is like Addition, but removes the marks of the operator.
 func (m Marks) Removal() map[string]string { return Marks{Added: m.Added}.Addition() }
 
-// Presence says whether a tool still has a marked Service.
+// Presence says whether a tool still has a marked object.
 type Presence int
 
 // Values of Presence.
 const (
 	// Unread means that the operator has not looked, or that the read has failed.
 	Unread Presence = iota
-	// MayRemain means that the tool has the Service, or that nothing shows the opposite.
+	// MayRemain means that the tool has the object, or that nothing shows the opposite.
 	MayRemain
-	// Gone means that the tool would have deleted the Service without its marks.
+	// Gone means that the tool would have deleted the object without its marks.
 	Gone
 )

@@ -97,3 +97,7 @@ func IsFromPerson(people identity.Rule, user string) bool {
 	}
 	return identity.OfKubernetes(user) && strings.HasSuffix(user, "argocd-server")
 }
+
+// KeepsDigests is for a user who restarts the Pods in order to pull a tag again, as in plain Kubernetes.
+const KeepsDigests = "A restart keeps the pinned image digests. To ship a tag that was pushed again, " +
+	"change any annotation of the Pod template, which creates a candidate"

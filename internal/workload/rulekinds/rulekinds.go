@@ -7,9 +7,11 @@
 package rulekinds
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
+	"fmt"
 	"maps"
 	"regexp"
 	"slices"
@@ -68,10 +70,9 @@ func rulesOf(object *unstructured.Unstructured) []byte {
 	for _, field := range []string{"apiVersion", "kind", "metadata", "status"} {
 		delete(rules, field)
 	}
-	isRoute := slices.ContainsFunc(Routes, func(kind Kind) bool { return kind.Name == object.GetKind() })
 	for key, value := range object.GetAnnotations() {
 		isOfTool := slices.ContainsFunc(toolAnnotations, func(prefix string) bool { return strings.HasPrefix(key, prefix) })
-		if isRoute && !isOfTool {
+		if isRoute(object) && !isOfTool {
 			rules["annotation "+key] = value
 		}
 	}
@@ -88,4 +89,68 @@ func Hash(object *unstructured.Unstructured) string {
 // NamesService reports whether any rule of a route has the name of a Service, also as a part of a DNS name.
 func NamesService(route *unstructured.Unstructured, service string) bool {
 	return regexp.MustCompile(`[^\w-]` + regexp.QuoteMeta(service) + `[^\w-]`).Match(rulesOf(route))
+}
+
+func isRoute(object *unstructured.Unstructured) bool {
+	return slices.ContainsFunc(Routes, func(kind Kind) bool { return kind.Name == object.GetKind() })
+}
+
+// maxBackends and maxBackendLength limit the memory for one route. A backend has two DNS labels.
+const (
+	maxBackends      = 32
+	maxBackendLength = 127
+)
+
+// Backends returns the sorted Service ports of its own namespace to which a route leads, such as shop:80 or shop:http. It is empty
+// for other kinds. Ingress, the Gateway API, Istio and Traefik all write a backend as an object with a port, and a name or a host.
+func Backends(route *unstructured.Unstructured) []string {
+	if !isRoute(route) {
+		return nil
+	}
+	backends := findBackends(route.Object["spec"], route.GetNamespace())
+	backends = slices.DeleteFunc(backends, func(backend string) bool { return len(backend) > maxBackendLength })
+	slices.Sort(backends)
+	backends = slices.Compact(backends)
+	return slices.Clone(backends[:min(len(backends), maxBackends)])
+}
+
+func findBackends(value any, namespace string) (backends []string) {
+	children, _ := value.([]any)
+	if fields, isObject := value.(map[string]any); isObject {
+		if backend := backendOf(fields, namespace); backend != "" {
+			return []string{backend}
+		}
+		for key, child := range fields {
+			if key != "parentRefs" { // These name the ports of a Gateway.
+				children = append(children, child)
+			}
+		}
+	}
+	for _, child := range children {
+		backends = append(backends, findBackends(child, namespace)...)
+	}
+	return backends
+}
+
+// backendOf is empty unless the fields name a port of a Service in the namespace.
+func backendOf(fields map[string]any, namespace string) string {
+	text := func(key string) string {
+		value, _ := fields[key].(string)
+		return value
+	}
+	service, domain, _ := strings.Cut(cmp.Or(text("name"), text("host")), ".")
+	namespaceInHost, _, _ := strings.Cut(domain, ".")
+	isLocalService := cmp.Or(text("kind"), "Service") == "Service" && cmp.Or(text("namespace"), namespaceInHost, namespace) == namespace
+
+	port := fields["port"]
+	if nested, isObject := port.(map[string]any); isObject {
+		port = nested["name"]
+		if number, has := nested["number"]; has {
+			port = number
+		}
+	}
+	if service == "" || port == nil || !isLocalService {
+		return ""
+	}
+	return fmt.Sprint(service, ":", port)
 }

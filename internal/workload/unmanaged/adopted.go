@@ -53,3 +53,8 @@ func adoptedContainers(containers []corev1.Container, volumes []corev1.Volume) (
 	}
 	return adopted
 }
+
+// DescribeDeniedCronJob is the warning for an adopted CronJob whose Pods a policy denies.
+func DescribeDeniedCronJob(name string) string {
+	return "CronJob " + name + " starts no Job until the first promotion, because an ApprovalPolicy denies its unapproved Pods"
+}

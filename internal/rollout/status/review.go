@@ -1,0 +1,103 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package status
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/countersign/countersign/api/v1alpha2"
+	"github.com/countersign/countersign/internal/revision"
+	"github.com/countersign/countersign/internal/rollout/internal/text"
+	"github.com/countersign/countersign/internal/summary"
+	"github.com/countersign/countersign/internal/text/wording"
+)
+
+// These limit status.review to a few lines.
+const (
+	maxReviewWarnings = 6
+	maxReviewChanges  = 8
+	maxReviewLine     = 320
+)
+
+// review returns status.review, which kubectl describe prints. Users who may read only the Release see it too, so it has no values.
+func (r *report) review() *v1alpha2.ReviewStatus {
+	if r.status.Phase != v1alpha2.PhaseAwaitingApproval {
+		return nil
+	}
+	after := r.in.StoredRevision(r.status.Candidate.Digest)
+	if after == nil {
+		return nil
+	}
+	var before *revision.Stored
+	if active := r.status.Active; active != nil {
+		before = r.in.StoredRevision(active.Digest)
+	}
+
+	release := &r.in.Release
+	return &v1alpha2.ReviewStatus{
+		Approvers:     text.Sentences(r.status.MissingApprovals, r.exclusionsNote()),
+		Summary:       r.summarize(before, after),
+		ToApprove:     wording.VoteCommand(release, after.Digest),
+		ToReject:      wording.VoteCommand(release, v1alpha2.RejectPrefix+after.Digest),
+		ToSeeFullDiff: r.diffCommand(before, after),
+	}
+}
+
+// summarize returns the warnings, and then one line for each change. before can be nil.
+func (r *report) summarize(before, after *revision.Stored) []string {
+	changes := summary.Compare(contentOf(before), contentOf(after), r.in.ConfigMapKeys)
+	s := summary.Of(contentOf(before), contentOf(after), changes, summary.FactsOf(&r.status))
+
+	lines := []string{s.Title}
+	for _, warning := range s.Warnings[:min(len(s.Warnings), maxReviewWarnings)] {
+		lines = append(lines, "Warning: "+warning)
+	}
+	if more := len(s.Warnings) - maxReviewWarnings; more > 0 {
+		lines = append(lines, "Warning: "+wording.Plural(more, "more warning")+" not shown. Read the full diff")
+	}
+	rows := s.RowsWithoutValues()
+	for _, row := range rows[:min(len(rows), maxReviewChanges)] {
+		lines = append(lines, row.Label()+": "+row.Values())
+	}
+	if more := len(changes) - maxReviewChanges; more > 0 {
+		lines = append(lines, wording.Plural(more, "more change")+" not shown. Read the full diff")
+	}
+
+	for i, line := range lines {
+		lines[i] = wording.Shorten(wording.OneLine(line), maxReviewLine)
+	}
+	return lines
+}
+
+func contentOf(stored *revision.Stored) *revision.Revision {
+	if stored == nil {
+		return nil
+	}
+	return &stored.Revision
+}
+
+// diffCommand compares the ControllerRevisions, and the snapshots of the ConfigMaps that differ. before can be nil.
+func (r *report) diffCommand(before, after *revision.Stored) string {
+	get := func(stored, other *revision.Stored) string {
+		objects := []string{"controllerrevision/" + revision.ObjectName(r.in.Release.Name, stored.Digest)}
+		changed := revision.ChangedConfigMaps(contentOf(other), &revision.Revision{Config: stored.Config})
+		for _, config := range changed {
+			objects = append(objects, "configmap/"+config.Copy)
+		}
+		return fmt.Sprintf("kubectl get -n %s -o yaml %s", r.in.Release.Namespace, strings.Join(objects, " "))
+	}
+	if before == nil {
+		return get(after, nil)
+	}
+	return fmt.Sprintf("diff -u <(%s) <(%s)", get(before, after), get(after, before))
+}
+
+// rollbackCommand returns status.toRollBack.
+func (r *report) rollbackCommand() string {
+	if r.status.RollbackTarget() == "" || r.in.IsDeleting() {
+		return ""
+	}
+	return r.in.AnnotateCommand(v1alpha2.RollbackAnnotation + "=" + r.status.Active.RollbackRequest())
+}
