@@ -48,12 +48,27 @@ type BreakGlassUse struct {
 	// reviewTime is when the review happened. Unset until the review.
 	// +optional
 	ReviewTime *metav1.Time `json:"reviewTime,omitempty"`
+	// verdict is the result of the review: justified or unjustified. Unset until the review.
+	// +optional
+	Verdict ReviewVerdict `json:"verdict,omitempty"`
+	// reviewComment is the reviewer's comment. Unset if there is none.
+	// +optional
+	ReviewComment string `json:"reviewComment,omitempty"`
 }
+
+// ReviewVerdict is the result of a break-glass review. Either verdict completes the review.
+type ReviewVerdict string
+
+// Values of ReviewVerdict.
+const (
+	VerdictJustified   ReviewVerdict = "justified"
+	VerdictUnjustified ReviewVerdict = "unjustified"
+)
 
 // PendingReview is a use of break-glass that another person must review. Approvals
 // promote no other candidate until then.
 type PendingReview struct {
-	// id identifies the use. It is the value of the annotation that reviews the use.
+	// id identifies the use. It begins the value of the annotation that reviews the use.
 	ID string `json:"id"`
 	// digest identifies the revision that the use promoted or started.
 	Digest string `json:"digest"`

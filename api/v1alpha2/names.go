@@ -134,9 +134,9 @@ const (
 	// BreakGlassReceiptPrefix begins the key of the receipt that the webhook writes for a
 	// break-glass request in the same slot.
 	BreakGlassReceiptPrefix = "receipts.break-glass.countersign.dev/"
-	// ReviewPrefix begins the key of a review, in which another person confirms that
-	// they have looked at a use of break-glass. The value is the id of that use in
-	// status.breakGlassReviews.
+	// ReviewPrefix begins the key of a review, in which another person judges a use of
+	// break-glass. The value is <id>;<verdict>;<comment>, with the id of that use in
+	// status.breakGlassReviews. The comment is optional, and the id alone means justified.
 	ReviewPrefix = "reviews.countersign.dev/"
 	// ReviewReceiptPrefix begins the key of the receipt for a review in the same slot.
 	ReviewReceiptPrefix = "receipts.reviews.countersign.dev/"

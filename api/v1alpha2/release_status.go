@@ -1142,6 +1142,9 @@ type HistoryEntry struct {
 	// approvers lists the people whose approvals counted.
 	// +optional
 	Approvers []string `json:"approvers,omitempty"`
+	// rejectedBy lists the approvers who rejected a promoted revision. The AuditRecord has their comments.
+	// +optional
+	RejectedBy []string `json:"rejectedBy,omitempty"`
 	// breakGlass records who promoted the candidate without all approvals. Set only if
 	// the reason is BreakGlass.
 	// +optional

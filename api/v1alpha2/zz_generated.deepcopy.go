@@ -1388,6 +1388,11 @@ func (in *HistoryEntry) DeepCopyInto(out *HistoryEntry) {
 		*out = make([]string, len(*in))
 		copy(*out, *in)
 	}
+	if in.RejectedBy != nil {
+		in, out := &in.RejectedBy, &out.RejectedBy
+		*out = make([]string, len(*in))
+		copy(*out, *in)
+	}
 	if in.BreakGlass != nil {
 		in, out := &in.BreakGlass, &out.BreakGlass
 		*out = new(BreakGlassUse)

@@ -199,7 +199,11 @@ func TestBreakGlass(t *testing.T) {
 	s.wants(t, nil, "review shop", false, "shop v1 → v2", "+ |      image: countersign.local/demoapp:v2", `("INC-1": "down")`, "ID b2", "review shop -n shop --id ID")
 	s.wants(t, nil, "review shop --id a1", false, "bob@example.com used this break-glass or is an author")
 	s.wants(t, nil, "review shop --id b2", true, "by erin@example.com (INC-1: down)")
-	if got := s.release(t).Annotations[v1alpha2.ReviewPrefix+"bob"]; got != "b2" {
+	if got := s.release(t).Annotations[v1alpha2.ReviewPrefix+"bob"]; got != "b2;justified" {
+		t.Errorf("the review is %q", got)
+	}
+	s.wants(t, nil, "review shop --id b2 --verdict unjustified -m avoidable", true, "as unjustified")
+	if got := s.release(t).Annotations[v1alpha2.ReviewPrefix+"bob"]; got != "b2;unjustified;avoidable" {
 		t.Errorf("the review is %q", got)
 	}
 }

@@ -64,11 +64,12 @@ type Chain struct {
 
 	createLock sync.Once
 	// appendLock holds a value while somebody appends. It is a channel, so that a caller can stop waiting when its context
-	// ends. It protects the next three fields.
+	// ends. It protects the next four fields.
 	appendLock chan struct{}
 	loaded     bool
 	headNumber int64
 	headHash   string
+	quota      quota
 
 	// mu protects index.
 	mu    sync.Mutex
@@ -76,18 +77,27 @@ type Chain struct {
 }
 
 // Append sets the version, number, previous hash, time and cluster of r, and stores it. Usually that is one request.
-// It never refuses a record for lack of room. After an error the record may exist, and the caller appends it again.
+// It never refuses a record for lack of room, but abandoned candidates have a quota. After an error the record may exist, and the
+// caller appends it again.
 func (c *Chain) Append(ctx context.Context, r *record.Record) error {
 	err := c.withAppendLock(ctx, func() error {
-		if err := c.announceKeysIfNew(ctx, keysOf(r)); err != nil {
-			return err
+		if r.Type == record.TypeAbandonment {
+			return c.writeWithinQuota(ctx, r)
 		}
-		return c.writeRecord(ctx, r)
+		return c.writeWithKeys(ctx, r)
 	})
 	if err != nil {
 		return fmt.Errorf("write the audit record: %w", err)
 	}
 	return nil
+}
+
+// writeWithKeys writes a record after the keys of its receipts. The caller holds appendLock.
+func (c *Chain) writeWithKeys(ctx context.Context, r *record.Record) error {
+	if err := c.announceKeysIfNew(ctx, keysOf(r)); err != nil {
+		return err
+	}
+	return c.writeRecord(ctx, r)
 }
 
 // WhyFull returns why promotions must wait, or an empty string.
@@ -269,6 +279,8 @@ func keysOf(r *record.Record) []receipt.Key {
 		return r.Switch.Evidence.Keys
 	case r.Review != nil:
 		return r.Review.Keys
+	case r.Details != nil && r.Details.Candidate != nil:
+		return r.Details.Candidate.Keys
 	}
 	return nil
 }

@@ -189,6 +189,10 @@ func TestReviews(t *testing.T) {
 		"Bot":          by(write{by: person(bot, "oidc:qa")}, "sec/61: programs cannot review it", cast, "Bot"),
 		"Digest":       by(qaToo(qa), "a digest names no use", set(review+"bob", another), "NoReview", "no use with this ID waits for a review", "kubectl describe release shop"),
 		"WithRevision": by(qaToo(qa), "a change of the spec in the same request is refused", both(cast, image("shop:2")), "WithChange"),
+		"OddVerdict":   by(qaToo(qa), "a typo must not mean justified", set(review+"bob", "use0;unjustifed"), "Malformed", "<id>;unjustified;<comment>", reviewRun),
+		"NoVerdict":    by(qaToo(qa), "a comment needs a verdict", set(review+"bob", "use0;;fine"), "Malformed", "neither justified nor unjustified"),
+		"LongComment":  by(qaToo(qa), "a comment has a limit", set(review+"bob", "use0;justified;"+strings.Repeat("x", 513)), "Malformed", "the limit is 512"),
+		"TwoLines":     by(qaToo(qa), "a comment has one line", set(review+"bob", "use0;justified;a\nb"), "Malformed", "line breaks"),
 		"ReceiptAlone": by(qaToo(qa), "sec/61: a forged receipt is refused", set(reviewReceipt+"bob", "v1 "+qa+" "+another+" x"), "Receipt", "To review a break-glass, run: "+reviewRun),
 	}
 	accounts := breakGlassPolicy()
@@ -199,6 +203,9 @@ func TestReviews(t *testing.T) {
 	ok := table["Eligible"]
 	ok.check = reviewedBy("bob=" + qa + " use0")
 	table["Eligible"] = ok
+	unjustified := ok
+	unjustified.change = set(review+"bob", "use0;unjustified;it could wait")
+	table["Unjustified"] = unjustified
 	dry := ok
 	dry.dryRun, dry.check, dry.reason = true, reviewedBy(), "sec/26: a dry run makes no valid review"
 	table["DryRun"] = dry

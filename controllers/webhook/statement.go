@@ -184,7 +184,7 @@ func (w *Webhook) makeStatement(ctx context.Context, r *request, k statementKind
 	}
 	if why, isMalformed := errors.AsType[approval.Explanation](parseErr); isMalformed {
 		advice := "Review the candidate, and use the digest that you see there: " + r.kubectlDiff()
-		if k.Prefix == receipt.BreakGlass.Prefix { // its value has more parts than the digest
+		if k.Prefix != receipt.Vote.Prefix { // its value has more parts than the digest
 			advice = "Run: " + r.kubectlStatement(k)
 		}
 		return refuse("Malformed", "%s\n%s", withExplanation("Your "+k.Noun+" is not valid", why), advice)

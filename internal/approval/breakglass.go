@@ -325,8 +325,10 @@ func ReviewWithin(policies []Policy) time.Duration {
 // BreakGlassReview is the review of a use of break-glass, read from its annotation and from its
 // verified receipt.
 type BreakGlassReview struct {
-	// Slot and ID come from the annotation. ID is that of the reviewed use.
+	// Slot, ID, Verdict and Comment come from the annotation. ID is that of the reviewed use.
 	Slot, ID string
+	Verdict  v1alpha2.ReviewVerdict
+	Comment  string
 	// User, Groups and At come from the verified receipt.
 	User   string
 	Groups []string
@@ -336,6 +338,27 @@ type BreakGlassReview struct {
 	Permitted []string
 	// Invalid says why the review proves nothing. A review with this text never counts.
 	Invalid string
+}
+
+// ParseReview parses the value of a review annotation: <id>, <id>;<verdict> or <id>;<verdict>;<comment>. The ID alone has no
+// verdict, which means justified. The error is an Explanation.
+func ParseReview(value string) (BreakGlassReview, error) {
+	id, rest, hasVerdict := strings.Cut(value, ";")
+	verdict, comment, _ := strings.Cut(strings.TrimRight(rest, " "), ";")
+	review := BreakGlassReview{ID: id, Verdict: v1alpha2.ReviewVerdict(verdict), Comment: comment}
+	if hasVerdict && review.Verdict != v1alpha2.VerdictJustified && review.Verdict != v1alpha2.VerdictUnjustified {
+		return BreakGlassReview{}, Explanation{
+			Reason: "its verdict is neither justified nor unjustified",
+			Advice: "write <id>;justified;<comment> or <id>;unjustified;<comment>",
+		}
+	}
+	if comment == "" {
+		return review, nil
+	}
+	if err := checkBreakGlassField("comment", comment, maxReason); err != nil {
+		return BreakGlassReview{}, err
+	}
+	return review, nil
 }
 
 // MayReview reports whether a user may review a break-glass promotion by other users. The reviewer

@@ -96,3 +96,41 @@ func (p personIndex) hasOtherAccounts(user string) bool {
 	}
 	return false
 }
+
+// ValidVote is a signed vote on the digest of a subject, by an eligible person who is not an author. It may have no effect.
+type ValidVote struct {
+	Vote
+	// Rules are the rules for which the person is eligible, as POLICY/RULE.
+	Rules []string
+}
+
+// ValidVotes returns the valid votes on a subject, sorted by slot. They include rejections without a veto, and approvals
+// that have expired or are not needed.
+//
+//guard:i22
+func ValidVotes(policies []Policy, subject Subject, votes []Vote) (valid []ValidVote) {
+	b := newBallot(policies, subject, votes)
+	b.classifyVotes()
+	for i, v := range b.votes {
+		_, isAuthor := b.findAuthorAccount(v.User)
+		isRejection := v.Decision == Reject && v.Digest == subject.Digest && b.whyInvalid(v.Vote) == "" && !isAuthor
+		if !isRejection && !slices.Contains(b.approvals, i) {
+			continue
+		}
+		if rules := b.rulesOf(v.Vote); len(rules) > 0 {
+			valid = append(valid, ValidVote{Vote: v.Vote, Rules: rules})
+		}
+	}
+	return valid
+}
+
+// rulesOf returns the rules of the policies that accept a voter.
+func (e *electorate) rulesOf(v Vote) (rules []string) {
+	for _, group := range e.seatGroups {
+		isEligible := group.acceptsVoter(v.User, v.Groups, v.Permitted) || e.mayVeto(group, v.User, v.Groups, v.Permitted)
+		if isEligible && group.rule.Name != RuleUnknownAuthor {
+			rules = append(rules, e.ruleLabel(group))
+		}
+	}
+	return rules
+}

@@ -5,12 +5,14 @@ package rollout_test
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha2"
 	"github.com/countersign/countersign/internal/approval"
+	"github.com/countersign/countersign/internal/rollout/effect"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
@@ -175,6 +177,23 @@ func TestReview(t *testing.T) {
 			w.wantsCondition(v1alpha2.ConditionReviewPending, "", "")
 			if h := w.rel.Status.History[1]; h.BreakGlass == nil || h.BreakGlass.ReviewedBy != "carol" || h.BreakGlass.ReviewTime == nil {
 				t.Errorf("the history has %+v", h.BreakGlass)
+			}
+		},
+		"an unjustified use is reviewed too, so that the fix can ship": func(t *testing.T) {
+			w := afterBreakGlass(t)
+			w.reviewFirstUse("carol")
+			w.reviews[0].Verdict, w.reviews[0].Comment = v1alpha2.VerdictUnjustified, "it could wait"
+			w.step()
+			want := effect.Event{
+				Warning: true, Reason: effect.EventBreakGlassReviewed,
+				Message: `carol reviewed the break-glass by erin ("INC-1") as UNJUSTIFIED ("it could wait")`,
+			}
+			if !slices.Contains(w.last.Events, want) {
+				t.Errorf("the events are %+v, want %+v", w.last.Events, want)
+			}
+			w.wantsCondition(v1alpha2.ConditionReviewPending, "", "")
+			if g := w.rel.Status.History[0].BreakGlass; g.Verdict != v1alpha2.VerdictUnjustified || g.ReviewComment != "it could wait" {
+				t.Errorf("the history has %+v", g)
 			}
 		},
 		"the pending review is recorded beside the last switch": func(t *testing.T) {

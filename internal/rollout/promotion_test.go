@@ -273,3 +273,15 @@ func TestTroubleOfTheActiveRevision(t *testing.T) {
 		t.Errorf("it waits for %q", got)
 	}
 }
+
+func TestTheHistoryNamesWhoRejectedAPromotedRevision(t *testing.T) {
+	w := stable(t, func(w *model) { w.policies[0].Rules[0].CanVeto = false })
+	w.edit("v2")
+	w.run()
+	w.reject("carol")
+	w.approve("bob")
+	w.run()
+	if h := w.rel.Status.History; len(h[0].RejectedBy) != 1 || h[0].RejectedBy[0] != "carol" || h[1].RejectedBy != nil {
+		t.Errorf("the history is %+v, want only the last promotion to be rejected by carol", h)
+	}
+}

@@ -26,8 +26,9 @@ func breakGlassReceipt(slot, user, digest string) func(*unstructured.Unstructure
 	return annotate("receipts.break-glass.countersign.dev/"+slot, "v1 "+user+" "+digest+" envelope")
 }
 
-func reviewOf(slot, user, id string) func(*unstructured.Unstructured) {
-	return all(annotate("reviews.countersign.dev/"+slot, id), annotate("receipts.reviews.countersign.dev/"+slot, "v1 "+user+" "+id+" envelope"))
+func reviewOf(slot, user, value string) func(*unstructured.Unstructured) {
+	id, _, _ := strings.Cut(value, ";")
+	return all(annotate("reviews.countersign.dev/"+slot, value), annotate("receipts.reviews.countersign.dev/"+slot, "v1 "+user+" "+id+" envelope"))
 }
 
 // noBreakGlass removes a break-glass request with its receipt.
@@ -186,8 +187,9 @@ func breakGlassUserRules() []rule {
 		refused: []attempt{
 			{what: "the user of break-glass", who: "bob", on: "releases/shop", change: reviewOf("bob", email("bob"), useOne)},
 			{what: "the author of the revision", who: "dev", on: "releases/shop", change: reviewOf("dev", dev, useOne)},
+			{what: "the author, with a verdict", who: "dev", on: "releases/shop", change: reviewOf("dev", dev, useOne+";justified;fine")},
 		},
-		admitted: []attempt{sees},
+		admitted: []attempt{sees, {what: "a verdict", who: "alice", on: "releases/shop", change: reviewOf("alice", alice, useOne+";unjustified;no")}},
 	}}
 }
 

@@ -78,7 +78,7 @@ func (s *shop) review(t *testing.T, digest string) {
 	framework.ExpectDenied(t, "the author of the revision", sees("dev", id), email("dev"))
 	framework.ExpectDenied(t, "a person without rights to review", sees("mallory", id), email("mallory"))
 	framework.ExpectDenied(t, "a review that names the digest", sees("alice", digest), "no use with this ID waits for a review")
-	if err := sees("alice", id); err != nil {
+	if err := sees("alice", id+";unjustified;it could wait"); err != nil {
 		t.Fatalf("alice reviews: %v", err)
 	}
 	rel := s.AwaitActive(t, next)
@@ -86,6 +86,9 @@ func (s *shop) review(t *testing.T, digest string) {
 		t.Errorf("the switch is %+v, and the pending reviews are %+v", h, rel.Status.BreakGlassReviews)
 	}
 	all := s.awaitRecorded(t, "Promote BreakGlass Review Promote")
+	if review := all[2].Review; review.Verdict != v1alpha2.VerdictUnjustified || review.Comment != "it could wait" {
+		t.Errorf("the record of the review is %+v", review)
+	}
 	if all[1].BreakGlassID != id || all[2].BreakGlassID != id {
 		t.Errorf("the records have the IDs %q and %q, want %s", all[1].BreakGlassID, all[2].BreakGlassID, id)
 	}

@@ -113,6 +113,41 @@ func TestRefusedRecordsDelayOnlyPromotions(t *testing.T) {
 	}
 }
 
+// I22: A rejection without a veto is in the record of an abandoned candidate, and in that of a promotion.
+func TestEachRejectionIsRecorded(t *testing.T) {
+	sharedPool.join(t)
+	s := openShop(t)
+	s.Promote(t, "v1")
+	s.AwaitStable(t)
+	oneRule := fmt.Appendf(nil, `{"spec": {"rules": [{"name": "qa", "requiredApprovals": 1, "users": [%q, %q]}]}}`, email("alice"), email("bob"))
+	_, err := s.admin.resource("approvalpolicies", "").Patch(framework.Context(), s.Namespace, types.MergePatchType, oneRule, metav1.PatchOptions{})
+	framework.Must(t, err)
+	var digests []string
+	rejectNext := func(version string) string {
+		s.Apply(t, "dev", s.manifest(t, version))
+		digest := s.AwaitTested(t)
+		s.Reject(t, "alice", digest)
+		s.Annotate(t, "alice", v1alpha2.CommentPrefix+"alice", version+" is wrong")
+		digests = append(digests, digest)
+		return digest
+	}
+	rejectNext("v2")
+	s.Approve(t, "bob", rejectNext("v3"))
+	if h := s.AwaitActive(t, digests[1]).Status.History[0]; !slices.Equal(h.RejectedBy, []string{email("alice")}) {
+		t.Errorf("the history has %+v", h)
+	}
+	s.AwaitStable(t)
+	rejectNext("v4")
+	s.delete(t, s.manifest(t, "v4"))
+
+	for i, r := range s.awaitRecorded(t, "Promote Abandonment Promote Abandonment Deletion")[1:4] {
+		want := []string{fmt.Sprintf("%s: v%d is wrong", email("alice"), i+2)}
+		if row := records.RowOf(r); row.To != digests[i] || len(row.RejectedBy) != 1 || !slices.Equal(row.Comments, want) || len(row.Images) == 0 {
+			t.Errorf("the record of v%d is %+v", i+2, row)
+		}
+	}
+}
+
 // I22: Under a policy that starts nothing before its approval, break-glass runs code that may never reach a switch.
 func TestBreakGlassStartsNoPodWithoutItsRecord(t *testing.T) {
 	sharedPool.join(t)

@@ -1893,8 +1893,8 @@ spec:
                       format: date-time
                       type: string
                     id:
-                      description: id identifies the use. It is the value of the annotation
-                        that reviews the use.
+                      description: id identifies the use. It begins the value of the
+                        annotation that reviews the use.
                       type: string
                     overdue:
                       description: overdue is true once the deadline has passed without
@@ -2133,6 +2133,10 @@ spec:
                         reason:
                           description: reason is the reason that the user gave.
                           type: string
+                        reviewComment:
+                          description: reviewComment is the reviewer's comment. Unset
+                            if there is none.
+                          type: string
                         reviewTime:
                           description: reviewTime is when the review happened. Unset
                             until the review.
@@ -2151,6 +2155,10 @@ spec:
                           description: ticket is the ticket of the emergency, for
                             example INC-123.
                           type: string
+                        verdict:
+                          description: 'verdict is the result of the review: justified
+                            or unjustified. Unset until the review.'
+                          type: string
                       type: object
                     digest:
                       description: digest identifies the revision that got the traffic.
@@ -2166,6 +2174,12 @@ spec:
                       description: 'reason is why traffic moved: Promote, BreakGlass,
                         Undo, Restore, Rollback, Repair or Join.'
                       type: string
+                    rejectedBy:
+                      description: rejectedBy lists the approvers who rejected a promoted
+                        revision. The AuditRecord has their comments.
+                      items:
+                        type: string
+                      type: array
                     time:
                       description: time is when all Services selected the color.
                       format: date-time

@@ -223,7 +223,7 @@ spec:
     messageExpression: >-
       'Your break-glass for Release ' + variables.name + ' needs the digest of the current candidate, a ticket of at ' +
       'most 64 bytes and a reason of at most 512 bytes, all in one line: run ' + variables.usage
-  - expression: variables.reviews.all(k, variables.pending.exists(r, r.id == variables.newAnnotations[k]))
+  - expression: variables.reviews.all(k, variables.pending.exists(r, r.id == variables.newAnnotations[k].split(';')[0]))
     messageExpression: >-
       'No break-glass of Release ' + variables.name + ' with this ID waits for a review' +
       (variables.pending.size() > 0 ? ': check it with kubectl describe release ' + variables.name : '')
@@ -263,7 +263,7 @@ spec:
       'You changed Release ' + variables.name + ', so you cannot use break-glass for it (signed in as ' + variables.user +
       ')'
   - expression: >-
-      variables.reviews.all(k, !variables.pending.exists(r, r.id == variables.newAnnotations[k] &&
+      variables.reviews.all(k, !variables.pending.exists(r, r.id == variables.newAnnotations[k].split(';')[0] &&
       (variables.user == r.by || r.?authors.orValue([]).exists(a, a == variables.user))))
     messageExpression: >-
       'You used break-glass for Release ' + variables.name + ' or changed it, so you cannot review this break-glass ' +

@@ -36,17 +36,20 @@ func (p *plugin) breakGlassCommand() *cobra.Command {
 }
 
 func (p *plugin) reviewCommand() *cobra.Command {
-	var id string
+	var id, verdict, comment string
 	review := func(ctx context.Context, s *session.Session, w *view.World) error {
-		return p.reviewBreakGlass(ctx, s, w, id)
+		return p.reviewBreakGlass(ctx, s, w, id, verdict, comment)
 	}
-	cmd := p.newReleaseCommand("review", "Confirm that you have looked at a use of break-glass by another person", withWorld(review))
+	cmd := p.newReleaseCommand("review", "Review a use of break-glass by another person", withWorld(review))
 	cmd.Flags().StringVar(&id, "id", "", "ID of the use of break-glass that you reviewed. Without it, the plugin asks you to confirm")
+	cmd.Flags().StringVar(&verdict, "verdict", string(v1alpha2.VerdictJustified),
+		"Your verdict: justified or unjustified. Either one completes the review")
+	cmd.Flags().StringVarP(&comment, "comment", "m", "", "Comment on your verdict, in one line")
 	return p.withYesFlag(cmd)
 }
 
 // reviewBreakGlass sends the user's review of one use of break-glass. Without an ID, it shows the changes and asks first.
-func (p *plugin) reviewBreakGlass(ctx context.Context, s *session.Session, w *view.World, id string) error {
+func (p *plugin) reviewBreakGlass(ctx context.Context, s *session.Session, w *view.World, id, verdict, comment string) error {
 	rel := &w.Release
 	person, err := s.WhoAmI(ctx)
 	if err != nil {
@@ -61,19 +64,20 @@ func (p *plugin) reviewBreakGlass(ctx context.Context, s *session.Session, w *vi
 			return err
 		}
 		p.printLine("%s\n%s", view.ReviewOf(w, r).ChangesText(p.outputStyle()), view.Review(r))
-		advice := "Review this use of break-glass, then name its ID: " + wording.PluginCommand(rel, "review", "--id", "ID")
-		if err := p.askToConfirm("Confirm your review?", "--id", advice); err != nil {
+		advice := "Review this use of break-glass, then name its ID: " +
+			wording.PluginCommand(rel, "review", "--id", "ID", "--verdict", verdict)
+		if err := p.askToConfirm("Confirm your review with --verdict "+verdict+"?", "--id", advice); err != nil {
 			return err
 		}
 	}
 	if err := p.confirmRemovalOfBlocker(rel); err != nil {
 		return err
 	}
-	if err := s.Review(ctx, rel, person.User, r.ID); err != nil {
+	if err := s.Review(ctx, rel, person.User, r.ID, verdict, comment); err != nil {
 		return err
 	}
-	p.printLine("%s reviewed the break-glass for %s by %s (%s: %s).",
-		person.User, p.outputStyle().Digest(r.Digest), r.Requesters(), r.Ticket, r.Reason)
+	p.printLine("%s reviewed the break-glass for %s by %s (%s: %s) as %s.",
+		person.User, p.outputStyle().Digest(r.Digest), r.Requesters(), r.Ticket, r.Reason, verdict)
 	return nil
 }
 

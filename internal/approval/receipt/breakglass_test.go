@@ -45,6 +45,25 @@ func withBreakGlass(t *testing.T) *v1alpha2.Release {
 	return rel
 }
 
+func TestTheReceiptOfAReviewCoversItsVerdictAndComment(t *testing.T) {
+	signed := aReview()
+	signed.Decision, signed.Reason = "unjustified", "it could wait; really"
+	for value, want := range map[string]string{
+		";unjustified;it could wait; really": "",
+		"":                                   "the receipt says unjustified",
+		";justified;it could wait; really":   "the receipt says unjustified",
+		";unjustified":                       "the receipt is for another reason",
+	} {
+		rel := withBreakGlass(t)
+		rel.Annotations[v1alpha2.ReviewPrefix+"erin"] = use + value
+		rel.Annotations[v1alpha2.ReviewReceiptPrefix+"erin"] = Format(signed.User, use, sign(t, BreakGlassReview, signed))
+		got := Reviews(rel, "c1", trusting())[0]
+		if got.Invalid != want || (want == "" && (got.Verdict != v1alpha2.VerdictUnjustified || got.Comment != signed.Reason)) {
+			t.Errorf("%q gives %+v, want the problem %q", value, got, want)
+		}
+	}
+}
+
 func TestBreakGlassAndReviewsAreProven(t *testing.T) {
 	rel := withBreakGlass(t)
 	breakGlassRequests, reviews := BreakGlassRequests(rel, "c1", trusting()), Reviews(rel, "c1", trusting())
@@ -53,7 +72,7 @@ func TestBreakGlassAndReviewsAreProven(t *testing.T) {
 	if len(breakGlassRequests) != 1 || fmt.Sprint(breakGlassRequests[0]) != fmt.Sprint(want) {
 		t.Errorf("got %+v, want %+v", breakGlassRequests, want)
 	}
-	review := approval.BreakGlassReview{Slot: "erin", ID: use, User: "erin@example.com", Groups: []string{"sre"}, At: aVote().At, Permitted: []string{"p.a"}}
+	review := approval.BreakGlassReview{Slot: "erin", ID: use, Verdict: v1alpha2.VerdictJustified, User: "erin@example.com", Groups: []string{"sre"}, At: aVote().At, Permitted: []string{"p.a"}}
 	if len(reviews) != 1 || fmt.Sprint(reviews[0]) != fmt.Sprint(review) {
 		t.Errorf("got %+v, want %+v", reviews, review)
 	}

@@ -4,6 +4,7 @@
 package receipt
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -107,7 +108,7 @@ func verifyStatement(rel *v1alpha2.Release, kind Kind, cluster string, claimed S
 	case signed.Slot != claimed.Slot:
 		return claimed, fmt.Errorf("the receipt is for slot %s", signed.Slot)
 	case signed.Decision != claimed.Decision:
-		return claimed, fmt.Errorf("the receipt says %s", signed.Decision)
+		return claimed, fmt.Errorf("the receipt says %s", cmp.Or(signed.Decision, string(signed.Verdict())))
 	case signed.Use != claimed.Use:
 		return claimed, errors.New("the receipt is for another use of break-glass")
 	case signed.Digest != claimed.Digest || annotation.Summary != claimed.Summary():
@@ -174,6 +175,8 @@ func Reviews(rel *v1alpha2.Release, cluster string, v *Verifier) (reviews []appr
 		reviews = append(reviews, approval.BreakGlassReview{
 			Slot:      c.Slot,
 			ID:        c.Use,
+			Verdict:   c.Verdict(),
+			Comment:   c.Reason,
 			User:      c.User,
 			Groups:    c.Groups,
 			At:        c.At,

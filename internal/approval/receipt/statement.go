@@ -37,9 +37,9 @@ type Statement struct {
 	Digest string `json:"digest,omitempty"`
 	// Use is the BreakGlassID of the reviewed use. Only a review has it.
 	Use string `json:"use,omitempty"`
-	// Decision is Approve, Reject or Withdrawn. Only a vote has it.
+	// Decision is Approve, Reject or Withdrawn in a vote. In a review, it is the verdict, if the user has named one.
 	Decision string `json:"decision,omitempty"`
-	// Ticket and Reason are from the user. Only a break-glass request has them.
+	// Ticket and Reason are from the user. A break-glass request has both, and the Reason of a review is its comment.
 	Ticket string `json:"ticket,omitempty"`
 	Reason string `json:"reason,omitempty"`
 	// User is the user whom the API server authenticated.
@@ -125,14 +125,17 @@ var (
 		hasRequiredFields: func(s Statement) bool { return s.Digest != "" && s.Ticket != "" && s.Reason != "" },
 	}
 	BreakGlassReview = Kind{
-		Noun:              "review",
-		Prefix:            v1alpha2.ReviewPrefix,
-		ReceiptPrefix:     v1alpha2.ReviewReceiptPrefix,
-		PayloadType:       "application/vnd.countersign.review.v1+json",
-		MaxSlots:          8,
-		Subjects:          approval.ReviewIDs,
-		SlotPerSubject:    true,
-		Parse:             func(value string) (Statement, error) { return Statement{Use: value}, nil },
+		Noun:           "review",
+		Prefix:         v1alpha2.ReviewPrefix,
+		ReceiptPrefix:  v1alpha2.ReviewReceiptPrefix,
+		PayloadType:    "application/vnd.countersign.review.v1+json",
+		MaxSlots:       8,
+		Subjects:       approval.ReviewIDs,
+		SlotPerSubject: true,
+		Parse: func(value string) (Statement, error) {
+			review, err := approval.ParseReview(value)
+			return Statement{Use: review.ID, Decision: string(review.Verdict), Reason: review.Comment}, err
+		},
 		hasRequiredFields: func(s Statement) bool { return s.Use != "" },
 	}
 )
@@ -148,6 +151,11 @@ func (s Statement) Summary() string {
 		return v1alpha2.RejectPrefix + s.Digest
 	}
 	return cmp.Or(s.Use, s.Digest)
+}
+
+// Verdict returns the verdict of a review.
+func (s Statement) Verdict() v1alpha2.ReviewVerdict {
+	return cmp.Or(v1alpha2.ReviewVerdict(s.Decision), v1alpha2.VerdictJustified)
 }
 
 // BreakGlassID returns the ID of the use of break-glass that has this receipt. The webhook signs each request with a nonce, so

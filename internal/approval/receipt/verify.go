@@ -62,6 +62,13 @@ func (v *Verifier) Verify(kind Kind, envelope string) (Statement, error) {
 	return s, kind.checkFields(s)
 }
 
+// HasRetiredKey reports whether a retired key has signed the receipt of a statement.
+func (v *Verifier) HasRetiredKey(kind Kind, receipt string) bool {
+	annotation, _ := Parse(receipt) // no key has signed an empty envelope
+	_, err := openEnvelope(v.loadKeys().Retired, kind.PayloadType, annotation.Envelope)
+	return err == nil
+}
+
 func (v *Verifier) loadKeys() Keys {
 	if v == nil {
 		return Keys{}

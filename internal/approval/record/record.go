@@ -38,6 +38,7 @@ const (
 	TypeInventory Type = "Inventory" // Inventory
 
 	TypeVeto           Type = "Veto"           // Details
+	TypeAbandonment    Type = "Abandonment"    // Details, with the candidate
 	TypeObservationEnd Type = "ObservationEnd" // Details
 	TypeRotation       Type = "Rotation"       // Details, with the name of the Secret
 	TypeServiceJoin    Type = "ServiceJoin"    // Details, with the name of the Service
@@ -141,7 +142,10 @@ type Evidence struct {
 	// UnknownAuthor completes "It is unknown who changed", or is empty.
 	UnknownAuthor string `json:"unknownAuthor,omitempty"`
 	// Seats are the approvals that counted.
-	Seats      []Seat      `json:"seats,omitempty"`
+	Seats []Seat `json:"seats,omitempty"`
+	// OtherVotes are the remaining valid votes: rejections without a veto, and approvals that did not count. Records from before
+	// version 0.4.0 lack the field, and later ones have at least an empty list.
+	OtherVotes []Vote      `json:"otherVotes,omitzero"`
 	BreakGlass *BreakGlass `json:"breakGlass,omitempty"`
 	// Keys verify the receipts.
 	Keys []receipt.Key `json:"keys,omitempty"`
@@ -208,6 +212,29 @@ type Seat struct {
 	Receipt string `json:"receipt"`
 }
 
+// Vote is a signed approval or rejection of a digest, by an eligible person who is not an author.
+type Vote struct {
+	User     string            `json:"user"`
+	Decision approval.Decision `json:"decision"`
+	// Rules are the rules for which the person was eligible, as POLICY/RULE.
+	Rules []string  `json:"rules"`
+	Time  time.Time `json:"time"`
+	// Comment and Receipt are as in a Seat.
+	Comment string `json:"comment,omitempty"`
+	Receipt string `json:"receipt"`
+}
+
+// Votes returns the votes of a record that are not seats.
+func (r *Record) Votes() []Vote {
+	switch {
+	case r.Switch != nil && r.Switch.Evidence != nil:
+		return r.Switch.Evidence.OtherVotes
+	case r.Details != nil && r.Details.Candidate != nil:
+		return r.Details.Candidate.Votes
+	}
+	return nil
+}
+
 // BreakGlass is a request that promoted a revision without all approvals.
 type BreakGlass struct {
 	User    string    `json:"user"`
@@ -246,10 +273,13 @@ type Result struct {
 
 // Review is the review of the use of break-glass in Record.BreakGlassID.
 type Review struct {
-	User    string        `json:"user"`
-	Time    time.Time     `json:"time"`
-	Receipt string        `json:"receipt"`
-	Keys    []receipt.Key `json:"keys,omitempty"`
+	User string    `json:"user"`
+	Time time.Time `json:"time"`
+	// Verdict and Comment are part of the receipt. Records from before version 0.4.0 lack them.
+	Verdict v1alpha2.ReviewVerdict `json:"verdict,omitempty"`
+	Comment string                 `json:"comment,omitempty"`
+	Receipt string                 `json:"receipt"`
+	Keys    []receipt.Key          `json:"keys,omitempty"`
 }
 
 // Deletion is the end of a Release that had an active revision.
@@ -260,20 +290,34 @@ type Deletion struct {
 	Unprotected bool `json:"unprotected,omitempty"`
 }
 
-// Details describe a veto, a rotation, or a new or lost Service. These events take effect at once, and the operator stores their record
-// afterward. If the event happens again with the same ID, this record also stands for the repetition.
+// Details describe a veto, an abandoned candidate, a rotation, or a new or lost Service. These events take effect at once, and the
+// operator stores their record afterward. If the event happens again with the same ID, this record also stands for the repetition.
 type Details struct {
 	// Time is when the operator saw it first.
 	Time time.Time `json:"time"`
-	// Digest is the vetoed revision, or else the active one. It is empty for a Secret that the active revision does not use.
+	// Digest is the vetoed or abandoned revision, or else the active one. It is empty for a Secret that the active revision does not use.
 	Digest string `json:"digest,omitempty"`
 	Name   string `json:"name,omitempty"`
 	// Rule is the POLICY/RULE that gave a person their veto, or RuleOfAuthors. Vetoes from before version 0.3.0 lack it.
 	Rule string `json:"rule,omitempty"`
 	// Reason is the comment on a veto.
 	Reason string `json:"reason,omitempty"`
-	// Overflow is true if too many records waited for the API server. The record then stands for all further events of its type.
+	// Candidate describes an abandoned revision.
+	Candidate *Candidate `json:"candidate,omitempty"`
+	// Overflow is true if there were too many records to store. The record then stands for all further events of its type.
 	Overflow bool `json:"overflow,omitempty"`
+}
+
+// Candidate is a revision that was replaced, withdrawn or deleted without a promotion, after somebody had voted on it.
+type Candidate struct {
+	RevisionNumber int64  `json:"revisionNumber"`
+	Version        string `json:"version,omitempty"`
+	// Images has at most 32 images, and Authors at most 64 names.
+	Images  []string `json:"images,omitempty"`
+	Authors []string `json:"authors,omitempty"`
+	// Votes are all valid votes at that moment, and Keys verify their receipts.
+	Votes []Vote        `json:"votes"`
+	Keys  []receipt.Key `json:"keys,omitempty"`
 }
 
 // RuleOfAuthors marks the veto of an author, who needs no rule.

@@ -58,7 +58,10 @@ func checkRecord(r *record.Record, trustedPipelineKeys []crypto.PublicKey) (sign
 	case r.Review != nil:
 		rc.keys = r.Review.Keys
 		rc.reviewedUse = r.BreakGlassID
-		_, err = rc.checkReceipt(receipt.BreakGlassReview, r.Review.Receipt, r.Review.User, r.Review.Time, r.Time)
+		err = rc.checkReview(r.Review)
+	case r.Details != nil && r.Details.Candidate != nil:
+		rc.keys = r.Details.Candidate.Keys
+		rc.digest = r.Details.Digest
 	case s == nil: // the record has no receipts
 	case s.Evidence != nil:
 		rc.keys = s.Evidence.Keys
@@ -67,7 +70,35 @@ func checkRecord(r *record.Record, trustedPipelineKeys []crypto.PublicKey) (sign
 	case !s.Canceled && (s.Reason == v1alpha2.SwitchPromote || s.Reason == v1alpha2.SwitchBreakGlass):
 		err = errors.New("it is a promotion without evidence")
 	}
+	err = cmp.Or(err, rc.checkVotes())
 	return rc.signers, err
+}
+
+// checkReview verifies the review of a break-glass, with its verdict and comment.
+func (rc *recordChecker) checkReview(review *record.Review) error {
+	signed, err := rc.checkReceipt(receipt.BreakGlassReview, review.Receipt, review.User, review.Time, rc.Time)
+	if err != nil {
+		return err
+	}
+	if signed.Verdict() != cmp.Or(review.Verdict, v1alpha2.VerdictJustified) || signed.Reason != review.Comment {
+		return errors.New("the receipt of the review has another verdict or comment")
+	}
+	return nil
+}
+
+// checkVotes verifies the votes that are not seats. They have no deadline, because the operator also records a vote from a clock
+// that is ahead.
+func (rc *recordChecker) checkVotes() error {
+	for _, vote := range rc.Votes() {
+		signed, err := rc.checkReceipt(receipt.Vote, vote.Receipt, vote.User, vote.Time, vote.Time)
+		if err != nil {
+			return err
+		}
+		if signed.Decision != string(vote.Decision) {
+			return fmt.Errorf("the receipt for the vote of %s says %s", vote.User, signed.Decision)
+		}
+	}
+	return nil
 }
 
 // A forged record could have the content of another type, and a list would show that content although nothing verified it.
@@ -78,7 +109,7 @@ func checkShape(r *record.Record) error {
 	switch kind {
 	case record.TypeStart:
 		kind = record.TypeSwitch
-	case record.TypeRotation, record.TypeServiceJoin, record.TypeServiceLoss, record.TypeObservationEnd:
+	case record.TypeRotation, record.TypeServiceJoin, record.TypeServiceLoss, record.TypeObservationEnd, record.TypeAbandonment:
 		kind = record.TypeVeto
 	}
 	hasFieldOf := map[record.Type]bool{

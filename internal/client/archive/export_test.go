@@ -12,7 +12,12 @@ import (
 
 // These let the tests of the report, which imports this package, make archives with real receipts.
 
-var Story = story
+var (
+	Story       = story
+	Dissent     = dissent
+	VoteBy      = voteBy
+	Abandonment = abandonment
+)
 
 func Promotion(rel record.Release, epoch int64, from string, at time.Time) *record.Record {
 	return operator.promotion(rel, epoch, from, at)

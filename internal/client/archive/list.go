@@ -246,6 +246,7 @@ var csvHeader = []string{
 	"approvers", "tickets", "waitSeconds", "by", "message",
 	"emergency", "breakGlassID", "dueTime", "reviewer", "reviewTime",
 	"keys", "problem", "standard", "codeReviewers", "comments",
+	"otherApprovers", "rejectedBy", "verdict", "reviewComment",
 }
 
 func csvCells(r records.Row) []string {
@@ -261,6 +262,7 @@ func csvCells(r records.Row) []string {
 		commaList(r.Approvers), commaList(r.Tickets), wait, r.Actor(), messageOf(r),
 		strconv.FormatBool(r.Emergency), r.BreakGlassID, formatRFC3339(r.DueTime), r.Reviewer, formatRFC3339(r.ReviewTime),
 		commaList(r.Keys), r.Problem, strconv.FormatBool(r.Standard), commaList(r.Reviewers), joinClauses(r.Comments...),
+		commaList(r.OtherApprovers), commaList(r.RejectedBy), string(r.Verdict), r.ReviewComment,
 	}
 }
 
@@ -324,6 +326,8 @@ func detailsOf(r records.Row) string {
 	return joinClauses(
 		withLabel("NOT VALID:", r.Problem),
 		r.Object,
+		withLabel("rejected by", commaList(r.RejectedBy)),
+		withLabel("other approvals by", commaList(r.OtherApprovers)),
 		r.CodeReviews(),
 		unattested,
 		commaList(tickets),

@@ -111,8 +111,9 @@ func TestEachFigureOfTheReport(t *testing.T) {
 		want   []string
 	}{
 		"one namespace": {query: inBank, want: []string{
-			"bank/qa 3 3 10 min 20 min missing", // of 0, 10 and 20 minutes
-			"bank/security 3 3 60 min 2 h 1 From",
+			"bank/qa 3 3 10 min 20 min bank/security", // of 0, 10 and 20 minutes
+			"bank/security 3 3 60 min 2 h What",
+			"bank/qa missing missing missing missing bank/security 1 1 1 0 From",
 			"Machines 9.3% 5 min 16 min People 70% 45 min 2 h Other waits 21% 4 min 54 min", // 28, 210 and 62 of 300 minutes
 			"2027-04 30 0 missing missing missing missing 0",
 			"2027-05 5 4 52 min 25% 8 min 25% 0", // of 6, 40, 64 and 190 minutes
@@ -120,19 +121,19 @@ func TestEachFigureOfTheReport(t *testing.T) {
 		}},
 		// March has three releases of 60 minutes. One is rolled back after a day, and an emergency follows. One record is
 		// repeated, and one promotion is canceled.
-		"all namespaces": {want: []string{"2027-03 31 3 60 min 33% 24 h 0% 1", "All 66 7 60 min 29% 12 h 14% 1", "production/qa 3 2 10 min 10 min missing"}},
+		"all namespaces": {want: []string{"2027-03 31 3 60 min 33% 24 h 0% 1", "All 66 7 60 min 29% 12 h 14% 1", "production/qa 3 2 10 min 10 min", "production/qa missing missing", "shop/api 2027-03-06 not recorded"}},
 		"a rollback after the period": {
-			query: delivery.Query{From: may(2, 0), Before: may(2, 191)}, want: []string{"All 1 1 3.2 h 100% 8 min 0% 0", "bank/security 1 1 2 h 2 h 0"},
+			query: delivery.Query{From: may(2, 0), Before: may(2, 191)}, want: []string{"All 1 1 3.2 h 100% 8 min 0% 0", "bank/security 1 1 2 h 2 h", "bank/security 0 0 0 0"},
 		},
 		"a period beyond the archive": {query: delivery.Query{Before: may(90, 0)}, want: []string{"to 2027-05-05", "A part of the period is missing"}},
 		"vetoes of an earlier operator": {query: inBank, change: func(r *record.Record) {
 			if r.Details != nil {
 				r.Details.Rule = ""
 			}
-		}, want: []string{"bank/security 3 3 60 min 2 h missing", "vetoed 2 versions under an unknown rule"}},
+		}, want: []string{"bank/security missing missing missing missing", "vetoed 2 versions under an unknown rule"}},
 		"a rule of one person": {
 			query: inBank, change: inEvidence(func(e *record.Evidence) { e.PolicyContents[0].Rules[1].Users = []string{"carol@example.com"} }),
-			want: []string{"bank/security 3 3 missing missing missing", "names a single person"},
+			want: []string{"bank/security 3 3 missing missing", "bank/security missing missing missing missing", "names a single person"},
 		},
 		"a start that may have waited for a window": {query: inBank, change: inEvidence(func(e *record.Evidence) {
 			e.TestTime, e.PolicyContents[0].Windows.Allow = e.Seats[1].Time.Add(time.Second), []approval.Window{{}}
@@ -152,6 +153,45 @@ func TestEachFigureOfTheReport(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+func TestTheReportSaysWhatEachRuleCaught(t *testing.T) {
+	rel := record.Release{Namespace: "bank", Name: "pay", UID: "pay"}
+	rejection := func(digest string, rules ...string) record.Vote {
+		return archive.VoteBy(rel, "quinn@example.com", approval.Reject, digest, may(1, 0), rules...)
+	}
+	// qa rejects the second release, which has also had a start. Two versions are abandoned, and one of them only had an approval.
+	all := bank(func(r *record.Record) {
+		if r.Switch != nil && r.Switch.Evidence != nil {
+			r.Switch.Evidence.OtherVotes = []record.Vote{}
+			if r.Switch.Evidence.RevisionNumber == 2 {
+				r.Switch.Evidence.OtherVotes = []record.Vote{rejection(r.Switch.To, "bank/qa")}
+			}
+		}
+	})
+	all = append(all,
+		archive.Abandonment(rel, "a", may(6, 0), rejection("a", "bank/qa", "bank/security")),
+		archive.Abandonment(rel, "b", may(6, 0), archive.VoteBy(rel, "quinn@example.com", approval.Approve, "b", may(6, 0), "bank/qa")),
+	)
+	overflow := &record.Record{Time: may(7, 0), Type: record.TypeAbandonment, Release: rel, Details: &record.Details{Time: may(7, 0), Overflow: true}}
+	inBank := delivery.Query{Namespaces: []string{"bank"}}
+	for _, c := range []struct {
+		all          []*record.Record
+		query        delivery.Query
+		format, want string
+	}{
+		{all, inBank, "", "RULE REJECTED VETOES ABANDONED PROMOTED ANYWAY bank/qa 2 0 1 1 bank/security 2 1 2 0 From"},
+		{all, inBank, "html", "<td>bank/qa</td><td>2</td><td>0</td><td>1</td><td>1</td>"},
+		{append(all, overflow), inBank, "", "bank/qa at least 2 missing at least 1 at least 1"},
+		{append(all, overflow), inBank, "", "Some abandoned versions have no record"},
+		{archive.Dissent(), delivery.Query{}, "", "shop/api 2027-03-06 UNJUSTIFIED it could wait"},
+		{archive.Dissent(), delivery.Query{}, "html", "<td><mark>UNJUSTIFIED</mark></td><td>it could wait</td>"},
+	} {
+		got, err := report(t, archive.Of(c.all), c.query, c.format)
+		if err != nil || !strings.Contains(got, c.want) || strings.Contains(got, "@example.com") {
+			t.Errorf("the report fails with %v, names a person, or lacks %q:\n%.1200s", err, c.want, got)
+		}
 	}
 }
 

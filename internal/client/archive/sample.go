@@ -263,6 +263,7 @@ func (d *document) describeRecord(row records.Row, r *record.Record) {
 		"Approval", withLabel("record", formatNonZero(row.Approval)),
 		"Images", commaList(row.Images),
 		"Code reviews", row.CodeReviews(),
+		"Rejected by", commaList(row.RejectedBy),
 		"By", row.Actor(),
 		"Message", row.Message,
 		"Tickets", commaList(row.Tickets),
@@ -276,12 +277,28 @@ func (d *document) describeRecord(row records.Row, r *record.Record) {
 	case r.Review != nil:
 		d.addFacts("Review", "Reviewer", r.Review.User, "Time", formatTime(r.Review.Time))
 		d.addKeys(r.Review.Keys)
+	case r.Details != nil && r.Details.Candidate != nil:
+		d.describeCandidate(r.Details.Candidate)
 	case r.Control != nil && r.Control.Policy != nil:
 		d.addYAML("Policy "+r.Control.Name, r.Control.Policy)
 	case r.Inventory != nil:
 		d.describeInventory(r.Inventory)
 	}
 	d.addKeys(keysAnnouncedBy(r))
+}
+
+func (d *document) describeCandidate(c *record.Candidate) {
+	d.addFacts("Abandoned candidate", "Revision", formatNonZero(c.RevisionNumber), "Version", c.Version, "Authors", commaList(c.Authors))
+	d.addVotes("Votes", c.Votes)
+	d.addKeys(c.Keys)
+}
+
+func (d *document) addVotes(title string, votes []record.Vote) {
+	var rows [][]string
+	for _, vote := range votes {
+		rows = append(rows, []string{vote.User, string(vote.Decision), formatTime(vote.Time), commaList(vote.Rules), vote.Comment})
+	}
+	d.addTable(title, []string{"APPROVER", "DECISION", "TIME", "RULES", "COMMENT"}, rows)
 }
 
 func (d *document) describeInventory(inventory *record.Inventory) {
@@ -316,6 +333,7 @@ func (d *document) describeEvidence(e *record.Evidence) {
 	d.addResults("Steps", e.Steps)
 	d.addTable("Preconditions", []string{"NAME", "RESULT", "TIME", "SHOWS", "HASH OF THE ANSWER"}, preconditionRows(e.Preconditions))
 	d.addTable("Approvals", []string{"APPROVER", "TIME", "RULE", "COMMENT"}, seatRows(e.Seats))
+	d.addVotes("Other votes", e.OtherVotes)
 	if e.BreakGlass != nil {
 		for _, request := range e.BreakGlass.Requests() {
 			d.addFacts("Break-glass",

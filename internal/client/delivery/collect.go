@@ -46,10 +46,17 @@ type Collector struct {
 	switches []*trafficSwitch
 	// starts has when the first step of a digest began, until its promotion.
 	starts map[string]time.Time
-	// vetoes has the vetoed digests of each rule. The empty name stands for the records that name no rule.
-	vetoes map[string]sets.Set[string]
-	// unattributed has the namespaces of these records.
-	unattributed sets.Set[string]
+	// vetoes has the vetoed digests of each rule, and rejections also has those without a veto. The empty name stands for
+	// the records that name no rule.
+	vetoes, rejections digestsByRule
+	// incomplete has the namespaces of these records, and of those that report an overflow.
+	incomplete  sets.Set[string]
+	hasOverflow bool
+	// vetoRecords has the vetoes of each Release, by its UID.
+	vetoRecords map[string][]vetoRecord
+	// abandoned and promoted have digests, also from after the period.
+	abandoned, promoted sets.Set[string]
+	reviews             []Review
 	// personal has the rules that name a single person.
 	personal sets.Set[string]
 	// matched has the entries of Query.Namespaces for which there is a record.
@@ -74,7 +81,8 @@ type split struct{ machines, people, other time.Duration }
 
 // ruleUse is one rule in one promotion.
 type ruleUse struct {
-	canVeto bool
+	// hasRejections is true if the records have the rejections under this rule. Before version 0.4.0, they had only vetoes.
+	hasRejections bool
 	// wait is nil if the promotion did not wait for votes under this rule.
 	wait *time.Duration
 }
@@ -82,12 +90,16 @@ type ruleUse struct {
 // NewCollector returns an empty Collector.
 func NewCollector(q Query) *Collector {
 	return &Collector{
-		query:        q,
-		starts:       map[string]time.Time{},
-		vetoes:       map[string]sets.Set[string]{},
-		unattributed: sets.New[string](),
-		personal:     sets.New[string](),
-		matched:      sets.New[string](),
+		query:       q,
+		starts:      map[string]time.Time{},
+		vetoes:      digestsByRule{},
+		rejections:  digestsByRule{},
+		incomplete:  sets.New[string](),
+		vetoRecords: map[string][]vetoRecord{},
+		abandoned:   sets.New[string](),
+		promoted:    sets.New[string](),
+		personal:    sets.New[string](),
+		matched:     sets.New[string](),
 	}
 }
 
@@ -125,15 +137,11 @@ func (c *Collector) Add(r *record.Record, row records.Row) error {
 		c.starts[row.To] = cmp.Or(c.starts[row.To], row.Time)
 	case r.Type == record.TypeSwitch:
 		c.addSwitch(r.Switch.Evidence, row)
-	case r.Type == record.TypeVeto && c.query.coversTime(row.Time):
-		rule := r.Details.Rule
-		if c.vetoes[rule] == nil {
-			c.vetoes[rule] = sets.New[string]()
-		}
-		c.vetoes[rule].Insert(row.To)
-		if rule == "" {
-			c.unattributed.Insert(row.Namespace)
-		}
+	case r.Type == record.TypeAbandonment:
+		c.abandoned.Insert(row.To)
+	}
+	if c.query.coversTime(row.Time) {
+		c.addFindings(r, row)
 	}
 	return nil
 }
@@ -169,7 +177,7 @@ func (c *Collector) rulesOf(evidence *record.Evidence, gate time.Time) map[strin
 	rules := map[string]ruleUse{}
 	for _, policy := range evidence.PolicyContents {
 		for _, rule := range policy.Rules {
-			rules[policy.Name+"/"+rule.Name] = ruleUse{canVeto: rule.CanVeto}
+			rules[policy.Name+"/"+rule.Name] = ruleUse{hasRejections: rule.CanVeto || evidence.OtherVotes != nil}
 			c.notePersonalRule(policy.Name+"/"+rule.Name, rule.Users, rule.Groups)
 		}
 	}

@@ -41,8 +41,12 @@ var definitions = []Definition{
 	{"Other waits", "The rest after the approval, such as a change window, a freeze or another system."},
 	{"Wait for a rule", "From the moment in which people could decide, to the last approval under this rule. " +
 		"Rules wait at the same time, so only the slowest one delays a release."},
+	{"Rejected", "Versions that a person of this rule rejected, with or without a veto. A person with several rules counts for each. " +
+		"The records do not show an approver who asks for a fix without voting, or who withdraws a rejection without a veto."},
 	{"Vetoes", "Versions that a person vetoed under this rule, also if they withdrew the veto. A person with several rules counts " +
-		"for the first one. The records do not show an approver who asks for a fix without voting."},
+		"for the first one."},
+	{"Abandoned", "Rejected versions that were replaced, withdrawn or deleted without a promotion."},
+	{"Promoted anyway", "Rejected versions that reached users."},
 }
 
 // table is a section of the text and of the HTML file.
@@ -58,7 +62,10 @@ var pageTemplate string
 
 // Print writes the report as json, as html, or else as tables.
 func (r *Report) Print(out io.Writer, format string) error {
-	tables := []table{r.rulesTable(), r.splitTable(), r.monthsTable()}
+	tables := []table{r.rulesTable(), r.caughtTable(), r.splitTable(), r.monthsTable()}
+	if len(r.Reviews) > 0 {
+		tables = append(tables, r.reviewsTable())
+	}
 	switch format {
 	case "json":
 		encoder := json.NewEncoder(out)
@@ -111,19 +118,42 @@ func (r *Report) Source() string { return strings.Join(r.Verification.Lines(), "
 
 func (r *Report) rulesTable() table {
 	t := table{
-		Title:  "What each rule costs and catches",
-		Header: []string{"Rule", "Releases", "With votes", "Median wait", "90th percentile", "Vetoes"},
+		Title:  "What each rule costs",
+		Header: []string{"Rule", "Releases", "With votes", "Median wait", "90th percentile"},
 	}
 	waits := chart{Title: "Wait for each rule", isHorizontal: true, isDuration: true, names: []string{"Median", "90th percentile"}}
 	for _, rule := range r.Rules {
 		name := wording.OneLine(rule.Name)
 		t.Rows = append(t.Rows, []string{
 			name, fmt.Sprint(rule.Releases), fmt.Sprint(rule.Voted),
-			formatDuration(rule.Wait.Median), formatDuration(rule.Wait.P90), formatVetoes(rule),
+			formatDuration(rule.Wait.Median), formatDuration(rule.Wait.P90),
 		})
 		waits.add(name, rule.Wait.Median, rule.Wait.P90)
 	}
 	t.Charts = []chart{waits}
+	return t
+}
+
+func (r *Report) caughtTable() table {
+	t := table{Title: "What each rule caught", Header: []string{"Rule", "Rejected", "Vetoes", "Abandoned", "Promoted anyway"}}
+	for _, rule := range r.Rules {
+		row := []string{wording.OneLine(rule.Name)}
+		for _, count := range []*int{rule.Rejected, rule.Vetoes, rule.Abandoned, rule.PromotedAnyway} {
+			row = append(row, formatCount(count, rule.MayBeMore))
+		}
+		t.Rows = append(t.Rows, row)
+	}
+	return t
+}
+
+func (r *Report) reviewsTable() table {
+	t := table{Title: "Break-glass reviews", Header: []string{"Release", "Date", "Verdict", "Comment"}}
+	for _, review := range r.Reviews {
+		t.Rows = append(t.Rows, []string{
+			wording.OneLine(review.Release), review.Time.UTC().Format(time.DateOnly),
+			cmp.Or(wording.Verdict(review.Verdict), "not recorded"), wording.OneLine(review.Comment),
+		})
+	}
 	return t
 }
 
@@ -169,14 +199,14 @@ func (r *Report) monthsTable() table {
 
 const missing = "missing"
 
-func formatVetoes(rule Rule) string {
+func formatCount(count *int, mayBeMore bool) string {
 	switch {
-	case rule.Vetoes == nil:
+	case count == nil:
 		return missing
-	case rule.MayBeMore:
-		return fmt.Sprint("at least ", *rule.Vetoes)
+	case mayBeMore:
+		return fmt.Sprint("at least ", *count)
 	}
-	return fmt.Sprint(*rule.Vetoes)
+	return fmt.Sprint(*count)
 }
 
 func formatShare(share *float64) string {

@@ -27,10 +27,11 @@ type Report struct {
 	Months     []Period  `json:"months"`
 	Total      Period    `json:"total"`
 	// Machines, People and OtherWaits divide the lead time.
-	Machines   Wait   `json:"machines"`
-	People     Wait   `json:"people"`
-	OtherWaits Wait   `json:"otherWaits"`
-	Rules      []Rule `json:"rules"`
+	Machines   Wait     `json:"machines"`
+	People     Wait     `json:"people"`
+	OtherWaits Wait     `json:"otherWaits"`
+	Rules      []Rule   `json:"rules"`
+	Reviews    []Review `json:"breakGlassReviews,omitempty"`
 
 	Missing      []string              `json:"missing"`
 	Definitions  []Definition          `json:"definitions"`
@@ -69,9 +70,13 @@ type Rule struct {
 	Releases int  `json:"releases"`
 	Voted    int  `json:"voted"`
 	Wait     Wait `json:"wait"`
-	// Vetoes counts the versions that its people stopped. If MayBeMore is true, the records can lack some.
-	Vetoes    *int `json:"vetoes"`
-	MayBeMore bool `json:"mayBeMore,omitempty"`
+	// Rejected counts the versions that its people rejected, and the next three figures are parts of that. If MayBeMore is true,
+	// the records can lack some.
+	Rejected       *int `json:"rejected"`
+	Vetoes         *int `json:"vetoes"`
+	Abandoned      *int `json:"abandoned"`
+	PromotedAnyway *int `json:"promotedAnyway"`
+	MayBeMore      bool `json:"mayBeMore,omitempty"`
 }
 
 // Report computes the figures after the last record. It fails if the archive is damaged, or has nothing about the query.
@@ -79,7 +84,7 @@ func (c *Collector) Report(verified *archive.Verification) (*Report, error) {
 	if err := verified.Err(); err != nil {
 		return nil, err
 	}
-	r := &Report{Namespaces: c.query.Namespaces, Definitions: definitions, Verification: verified}
+	r := &Report{Namespaces: c.query.Namespaces, Reviews: c.reviews, Definitions: definitions, Verification: verified}
 	if err := c.limitPeriod(r); err != nil {
 		return nil, err
 	}
@@ -100,6 +105,7 @@ func (c *Collector) Report(verified *archive.Verification) (*Report, error) {
 	if slices.ContainsFunc(r.Months, func(p Period) bool { return p.RecoveryTime == nil }) {
 		r.noteMissing("A month without a rollback has no recovery time, and a month without a release has no times or shares.")
 	}
+	c.judgeCandidates(verified)
 	c.addRules(r, releases)
 	c.addSplit(r, releases)
 	return r, nil
@@ -220,7 +226,7 @@ func (c *Collector) addSplit(r *Report, releases []*trafficSwitch) {
 
 func (c *Collector) addRules(r *Report, releases []*trafficSwitch) {
 	byRule := map[string][]*trafficSwitch{}
-	for name := range c.vetoes { // a rule can have stopped every version
+	for name := range c.rejections { // a rule can have stopped every version
 		if name != "" && name != record.RuleOfAuthors {
 			byRule[name] = nil
 		}
@@ -237,32 +243,33 @@ func (c *Collector) addRules(r *Report, releases []*trafficSwitch) {
 		r.noteMissing("People vetoed %s under an unknown rule. Records name the rule since Countersign 0.3.0.",
 			wording.Plural(unknown, "version"))
 	}
+	if c.hasOverflow {
+		r.noteMissing("Some abandoned versions have no record, because there were too many records to store.")
+	}
 }
 
 func (c *Collector) addRule(r *Report, name string, releases []*trafficSwitch) {
 	var waits durations
-	var lacksVeto, hasUnattributedVeto bool
+	var lacksRejections, isIncomplete bool
 	for _, s := range releases {
 		waits.add(s.rules[name].wait)
-		lacksVeto = lacksVeto || !s.rules[name].canVeto
-		hasUnattributedVeto = hasUnattributedVeto || c.unattributed.Has(s.row.Namespace)
+		lacksRejections = lacksRejections || !s.rules[name].hasRejections
+		isIncomplete = isIncomplete || c.incomplete.Has(s.row.Namespace)
 	}
 	rule := Rule{Name: name, Releases: len(releases), Voted: len(waits)}
 	if c.personal.Has(name) {
 		r.Rules = append(r.Rules, rule)
-		r.noteMissing("Rule %s names a single person, so the report leaves out its wait and its vetoes.", name)
+		r.noteMissing("Rule %s names a single person, so the report leaves out its wait and its rejections.", name)
 		return
 	}
 
 	rule.Wait = waits.wait()
-	rule.MayBeMore = lacksVeto || hasUnattributedVeto
-	if vetoes := len(c.vetoes[name]); vetoes > 0 || !rule.MayBeMore {
-		rule.Vetoes = &vetoes
-	}
+	rule.MayBeMore = lacksRejections || isIncomplete
+	c.countCaught(&rule)
 	r.Rules = append(r.Rules, rule)
-	if lacksVeto {
+	if lacksRejections {
 		r.noteMissing("The records cannot tell how often the people of %s rejected a version, because that rule had no veto. "+
-			"Ask them before you remove the rule.", name)
+			"Records have other rejections since Countersign 0.4.0.", name)
 	}
 	if len(waits) == 0 {
 		r.noteMissing("Rule %s has no wait, because no ordinary release had a vote under it.", name)

@@ -213,7 +213,7 @@ func (v *visit) sendRequest(ctx context.Context) error {
 	seen := v.r.PostFormValue("id")
 	switch v.r.PostFormValue("do") {
 	case "confirm":
-		err = v.session.Review(ctx, rel, v.person.User, seen)
+		err = v.session.Review(ctx, rel, v.person.User, seen, v.formLine("verdict"), v.formComment())
 	case "rollback":
 		err = v.session.Request(ctx, rel, v1alpha2.RollbackAnnotation, session.WithReason(seen, v.formComment()))
 	case "retry":

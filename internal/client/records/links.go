@@ -45,8 +45,10 @@ type switchID struct {
 }
 
 type review struct {
-	user string
-	time time.Time
+	user    string
+	time    time.Time
+	verdict v1alpha2.ReviewVerdict
+	comment string
 }
 
 // Add takes the next record. It returns false if the record repeats a recent one.
@@ -66,7 +68,7 @@ func (l *Links) Add(r *record.Record) bool {
 		l.addSwitch(r)
 	}
 	if r.Review != nil {
-		l.reviews[r.BreakGlassID] = review{user: r.Review.User, time: r.Review.Time}
+		l.reviews[r.BreakGlassID] = review{user: r.Review.User, time: r.Review.Time, verdict: r.Review.Verdict, comment: r.Review.Comment}
 	}
 	return true
 }
@@ -212,5 +214,7 @@ func (l *Links) Complete(row *Row) {
 	if !reviewerUsedBreakGlass && !reviewerIsAuthor {
 		row.Reviewer = found.user
 		row.ReviewTime = found.time
+		row.Verdict = found.verdict
+		row.ReviewComment = found.comment
 	}
 }

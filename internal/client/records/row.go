@@ -18,8 +18,10 @@ import (
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha2"
+	"github.com/countersign/countersign/internal/approval"
 	"github.com/countersign/countersign/internal/approval/receipt"
 	"github.com/countersign/countersign/internal/approval/record"
+	"github.com/countersign/countersign/internal/text/wording"
 )
 
 // Row is a record in a list.
@@ -43,7 +45,10 @@ type Row struct {
 	Images    []string `json:"images,omitempty"`
 	Authors   []string `json:"authors,omitempty"`
 	Approvers []string `json:"approvers,omitempty"`
-	// Comments are those of the approvers, each as USER: TEXT.
+	// OtherApprovers have approved without filling a required approval, for example because the candidate was abandoned.
+	OtherApprovers []string `json:"otherApprovers,omitempty"`
+	RejectedBy     []string `json:"rejectedBy,omitempty"`
+	// Comments are those of all votes, each as USER: TEXT.
 	Comments []string `json:"comments,omitempty"`
 	// Reviewers have reviewed the commits, if code reviews met a rule.
 	Reviewers []string `json:"codeReviewers,omitempty"`
@@ -68,11 +73,13 @@ type Row struct {
 	// BreakGlassID identifies the use of break-glass that the record is about.
 	BreakGlassID string `json:"breakGlassID,omitempty"`
 	// Emergency is true if break-glass started a switch, Pods or steps, or promoted the revision of an undo.
-	// The next three fields describe its review.
-	Emergency  bool      `json:"emergency,omitempty"`
-	DueTime    time.Time `json:"dueTime,omitzero"`
-	Reviewer   string    `json:"reviewer,omitempty"`
-	ReviewTime time.Time `json:"reviewTime,omitzero"`
+	// The next five fields describe its review. The row of the review itself has its verdict and comment too.
+	Emergency     bool                   `json:"emergency,omitempty"`
+	DueTime       time.Time              `json:"dueTime,omitzero"`
+	Reviewer      string                 `json:"reviewer,omitempty"`
+	ReviewTime    time.Time              `json:"reviewTime,omitzero"`
+	Verdict       v1alpha2.ReviewVerdict `json:"verdict,omitempty"`
+	ReviewComment string                 `json:"reviewComment,omitempty"`
 	// Undo is true for the start and the switch of an undo. Its person is not the user of the break-glass, and may also be the reviewer.
 	Undo bool `json:"undo,omitempty"`
 	// Keys are the IDs of the keys that the record announces.
@@ -102,19 +109,15 @@ func RowOf(r *record.Record) Row {
 		row.describeSwitch(r.Switch)
 	case r.Review != nil:
 		row.By = r.Review.User
+		row.Verdict = r.Review.Verdict
+		row.ReviewComment = r.Review.Comment
 	case r.Deletion != nil:
 		row.From = r.Deletion.Digest
 		if r.Deletion.Unprotected {
 			row.Message = "A person ended the protection of the application"
 		}
 	case r.Details != nil:
-		row.Time = r.Details.Time
-		row.To = r.Details.Digest
-		row.Object = r.Details.Name
-		row.Message = r.Details.Reason
-		if r.Details.Overflow {
-			row.Message = "Too many records were waiting to be stored, so further events of this type have no record of their own"
-		}
+		row.describeDetails(r.Details)
 	case r.Control != nil:
 		row.Event = string(r.Control.Kind)
 		row.Message = describeControl(r.Control)
@@ -123,7 +126,40 @@ func RowOf(r *record.Record) Row {
 		row.Message = fmt.Sprintf("Active Releases: %d. Other workloads: %d", len(r.Inventory.Active), len(r.Inventory.Others))
 		row.Keys = keyIDs(r.Inventory.Keys)
 	}
+	row.describeVotes(r.Votes())
 	return row
+}
+
+func (row *Row) describeDetails(d *record.Details) {
+	row.Time = d.Time
+	row.To = d.Digest
+	row.Object = d.Name
+	row.Message = d.Reason
+	if d.Overflow {
+		row.Message = "There were too many records to store, so further events of this type have no record of their own"
+	}
+	if d.Candidate != nil {
+		row.Images = d.Candidate.Images
+		row.Authors = d.Candidate.Authors
+	}
+}
+
+// describeVotes says who else approved or rejected a revision.
+func (row *Row) describeVotes(votes []record.Vote) {
+	for _, vote := range votes {
+		if vote.Decision == approval.Reject {
+			row.RejectedBy = append(row.RejectedBy, vote.User)
+		} else {
+			row.OtherApprovers = append(row.OtherApprovers, vote.User)
+		}
+		row.addComment(vote.User, vote.Comment)
+	}
+}
+
+func (row *Row) addComment(user, comment string) {
+	if comment != "" {
+		row.Comments = append(row.Comments, user+": "+comment)
+	}
 }
 
 func (row *Row) describeSwitch(s *record.Switch) {
@@ -186,9 +222,7 @@ func (row *Row) describeApproval(e *record.Evidence) {
 	var lastVote time.Time
 	for _, seat := range e.Seats {
 		row.Approvers = append(row.Approvers, seat.User)
-		if seat.Comment != "" {
-			row.Comments = append(row.Comments, seat.User+": "+seat.Comment)
-		}
+		row.addComment(seat.User, seat.Comment)
 		if seat.Time.After(lastVote) {
 			lastVote = seat.Time
 		}
@@ -262,11 +296,14 @@ func (row Row) CodeReviews() string {
 // Review describes the review of an emergency. It is empty for other rows, and for a switch that moved no traffic.
 func (row Row) Review() string {
 	const layout = "2006-01-02 15:04:05"
+	verdict := wording.AsVerdict(row.Verdict, row.ReviewComment)
 	switch {
+	case row.Type == record.TypeReview && verdict != "":
+		return "reviewed" + verdict
 	case row.Reviewer != "" && !row.DueTime.IsZero() && row.ReviewTime.After(row.DueTime):
-		return "reviewed late by " + row.Reviewer + " at " + row.ReviewTime.UTC().Format(layout)
+		return "reviewed late by " + row.Reviewer + " at " + row.ReviewTime.UTC().Format(layout) + verdict
 	case row.Reviewer != "":
-		return "reviewed by " + row.Reviewer + " at " + row.ReviewTime.UTC().Format(layout)
+		return "reviewed by " + row.Reviewer + " at " + row.ReviewTime.UTC().Format(layout) + verdict
 	case !row.Emergency || row.Canceled:
 		return ""
 	case row.DueTime.IsZero():

@@ -18,14 +18,17 @@ type Totals struct {
 	waits  []int64
 	// unreviewed has the IDs of all uses of break-glass. It is true if a row of the use lacks a review.
 	unreviewed map[string]bool
+	// unjustified has the IDs of the uses with that verdict.
+	unjustified map[string]bool
 }
 
 // Summary is the result of Totals.
 type Summary struct {
-	// Releases is the number of promotions, also by break-glass. Unreviewed is a part of the Emergencies.
+	// Releases is the number of promotions, also by break-glass. Unreviewed and Unjustified are parts of the Emergencies.
 	Releases    int `json:"releases"`
 	Emergencies int `json:"emergencies"`
 	Unreviewed  int `json:"unreviewed"`
+	Unjustified int `json:"unjustified"`
 	Rollbacks   int `json:"rollbacks"`
 	// Standard is the number of Releases that code reviews approved, without any vote.
 	Standard int `json:"standard"`
@@ -39,9 +42,13 @@ type Summary struct {
 func (t *Totals) Add(row Row) {
 	if t.unreviewed == nil {
 		t.unreviewed = map[string]bool{}
+		t.unjustified = map[string]bool{}
 	}
 	if row.Emergency && !row.Canceled {
 		t.unreviewed[row.BreakGlassID] = t.unreviewed[row.BreakGlassID] || row.Reviewer == ""
+		if row.Verdict == v1alpha2.VerdictUnjustified {
+			t.unjustified[row.BreakGlassID] = true
+		}
 	}
 	if row.Type != record.TypeSwitch || row.Canceled {
 		return
@@ -63,6 +70,7 @@ func (t *Totals) Add(row Row) {
 // Summary returns the counts so far.
 func (t *Totals) Summary() Summary {
 	s := t.counts
+	s.Unjustified = len(t.unjustified)
 	for _, unreviewed := range t.unreviewed {
 		s.Emergencies++
 		if unreviewed {
@@ -82,6 +90,9 @@ func (t *Totals) Summary() Summary {
 func (s Summary) Text() string {
 	text := fmt.Sprintf("New versions: %d. Rollbacks: %d. Emergencies: %d (%d not reviewed).",
 		s.Releases, s.Rollbacks, s.Emergencies, s.Unreviewed)
+	if s.Unjustified > 0 {
+		text += fmt.Sprintf(" UNJUSTIFIED emergencies: %d.", s.Unjustified)
+	}
 	if s.Standard > 0 {
 		text += fmt.Sprintf(" Standard changes, which needed no hand-off: %d of %d.", s.Standard, s.Releases)
 	}

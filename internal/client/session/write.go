@@ -232,7 +232,11 @@ func (s *Session) RunOnce(ctx context.Context, rel *v1alpha2.Release, name strin
 	return v1alpha2.RunName(entry.Name, now), s.Explain(err, "patch", "cronjobs")
 }
 
-// Review confirms that the user has reviewed the use of break-glass with an ID.
-func (s *Session) Review(ctx context.Context, rel *v1alpha2.Release, user, id string) error {
-	return s.Annotate(ctx, rel, map[string]any{v1alpha2.ReviewPrefix + SlotOf(rel, user, receipt.BreakGlassReview): id})
+// Review sends the user's verdict on the use of break-glass with an ID. The comment is optional.
+func (s *Session) Review(ctx context.Context, rel *v1alpha2.Release, user, id, verdict, comment string) error {
+	value := id + ";" + verdict
+	if comment != "" {
+		value += ";" + comment
+	}
+	return s.Annotate(ctx, rel, map[string]any{v1alpha2.ReviewPrefix + SlotOf(rel, user, receipt.BreakGlassReview): value})
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/countersign/countersign/api/v1alpha2"
 	"github.com/countersign/countersign/internal/revision/imageref"
 	"github.com/countersign/countersign/internal/summary"
+	"github.com/countersign/countersign/internal/text/wording"
 )
 
 // History is the report of kubectl countersign history, which lists the latest switches.
@@ -96,11 +97,16 @@ func (h History) nameVersion(e v1alpha2.HistoryEntry) string {
 	return name
 }
 
-// Details says who caused a switch.
+// Details says who caused a switch, and who rejected its revision.
 func Details(e v1alpha2.HistoryEntry) string {
+	return describeCause(e) + formatUnlessEmpty(strings.Join(e.RejectedBy, ", "), "; rejected by %s")
+}
+
+func describeCause(e v1alpha2.HistoryEntry) string {
 	switch {
 	case e.BreakGlass != nil:
 		review := cmp.Or(formatUnlessEmpty(e.BreakGlass.ReviewedBy, "reviewed by %s"), "not reviewed yet")
+		review += wording.AsVerdict(e.BreakGlass.Verdict, e.BreakGlass.ReviewComment)
 		by := v1alpha2.JoinRequesters(e.BreakGlass.By, e.BreakGlass.SecondBy)
 		return fmt.Sprintf("break-glass by %s (%q: %q), %s", by, e.BreakGlass.Ticket, e.BreakGlass.Reason, review)
 	case e.Reason == v1alpha2.SwitchReinstate:

@@ -191,8 +191,8 @@ func EventExplanations() []Explanation {
 		},
 		{
 			Reason: EventBreakGlassReviewed,
-			Means:  "Another person has reviewed a use of break-glass.",
-			Next:   nothingToDo,
+			Means:  "Another person has reviewed a use of break-glass. The event is a warning if the verdict is unjustified.",
+			Next:   "After the verdict unjustified, decide whether to roll back or to release a fix.",
 		},
 		{
 			Reason: EventReviewOverdue,

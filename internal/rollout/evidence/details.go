@@ -17,30 +17,51 @@ import (
 	"github.com/countersign/countersign/internal/rollout/effect"
 )
 
-// MaxWaiting is how many records wait in the status before vetoes, rotations and lost Services share one record for each type.
-const MaxWaiting = 64
+// MaxWaiting is how many records wait in the status, and maxWaitingBytes is their total size, before the events with Details share one
+// record for each type.
+const (
+	MaxWaiting      = 64
+	maxWaitingBytes = 128 << 10
+)
 
 // enqueueUnlessRepeated adds the record of a veto, a rotation or a lost Service, unless a record with its ID waits or was stored
 // recently. Tenants can cause all three at will, so the caller chooses an ID that their repeats share.
 //
 // For example, somebody replaces Service shop at 10:05, 10:40 and 11:10. The ID has the name and the hour, so the chain gets two
-// records. If MaxWaiting records already wait, one record with Overflow stands for all further lost Services.
+// records.
 //
 //guard:i22
 func (t *tracker) enqueueUnlessRepeated(kind record.Type, id, user string, details record.Details) {
 	r := t.newRecord(kind, fmt.Sprint(kind, "/", id))
-	if !t.hasRecord(r.ID) && len(t.waiting) >= MaxWaiting {
-		r = t.newRecord(kind, fmt.Sprint(kind, "/after/", t.waiting[0].ID))
-		user = ""
-		details = record.Details{Overflow: true}
+	r.Details = &details
+	r.AttributeTo(t.in.People, user)
+	t.enqueueWithinLimits(r)
+}
+
+// enqueueWithinLimits adds a record with Details, unless it repeats one. If the status has no room for it, one record with Overflow
+// stands for all further events of its type.
+//
+//guard:i22
+func (t *tracker) enqueueWithinLimits(r record.Record) {
+	if !t.hasRecord(r.ID) && !t.hasRoomFor(r) {
+		first := append(t.waiting, r)[0]
+		r = t.newRecord(r.Type, fmt.Sprint(r.Type, "/after/", first.ID))
+		r.Details = &record.Details{Overflow: true}
+		r.AttributeTo(t.in.People)
 	}
 	if t.hasRecord(r.ID) {
 		return
 	}
-	details.Time = t.in.Now.UTC()
-	r.Details = &details
-	r.AttributeTo(t.in.People, user)
+	r.Details.Time = t.in.Now.UTC()
 	t.enqueueRecord(r)
+}
+
+func (t *tracker) hasRoomFor(r record.Record) bool {
+	size := len(encode(r))
+	for _, entry := range t.after.Unrecorded {
+		size += len(entry.Raw)
+	}
+	return len(t.waiting) < MaxWaiting && size <= maxWaitingBytes
 }
 
 // hasRecord reports whether a record with this ID waits in the status, or was stored recently.
@@ -85,6 +106,49 @@ func (t *tracker) enqueueVetoes() {
 		details := record.Details{Digest: cand.Digest, Rule: cmp.Or(vote.Rule, record.RuleOfAuthors), Reason: vote.VetoReason}
 		t.enqueueUnlessRepeated(record.TypeVeto, vote.User+"/"+id, vote.User, details)
 	}
+}
+
+// enqueueAbandonment adds a record if this decision ends a candidate without a promotion, and a non-author has voted on it. The
+// annotations still have those votes: people can vote on the next digest only after this decision is in the status, and the
+// operator removes obsolete votes only then.
+//
+//guard:i22
+func (t *tracker) enqueueAbandonment() {
+	cand := t.before.Candidate
+	if cand == nil || cand.Digest == "" || !t.endsCandidate() || t.wasPromoted(cand.Digest) {
+		return
+	}
+	votes := t.validVotes(cand)
+	if len(votes) == 0 {
+		return
+	}
+	authors := authorsAndContributors(cand)
+	r := t.newRecord(record.TypeAbandonment, fmt.Sprint(record.TypeAbandonment, "/", cand.Digest))
+	r.Details = &record.Details{Digest: cand.Digest, Candidate: &record.Candidate{
+		RevisionNumber: cand.RevisionNumber,
+		Version:        cand.Version,
+		Images:         limitImages(imagesOf(t.in.StoredRevision(cand.Digest))),
+		Authors:        authors[:min(len(authors), approval.MaxAuthors)],
+		Votes:          votes,
+		Keys:           t.verifier.Trusted(),
+	}}
+	t.enqueueWithinLimits(r)
+}
+
+// endsCandidate reports whether the candidate's digest changes or disappears, or the deletion of the Release begins.
+func (t *tracker) endsCandidate() bool {
+	if t.in.IsDeleting() {
+		return t.before.Phase != v1alpha2.PhaseDeleting
+	}
+	return t.after.Candidate == nil || t.after.Candidate.Digest != t.before.Candidate.Digest
+}
+
+// wasPromoted reports whether a digest has or gets the record of a promotion. A rolled-back revision is a candidate again.
+func (t *tracker) wasPromoted(digest string) bool {
+	if sw := t.after.Switch; isPromotionInProgress(sw) && sw.To.Digest == digest {
+		return true
+	}
+	return slices.ContainsFunc(t.after.History, func(entry v1alpha2.HistoryEntry) bool { return entry.Digest == digest })
 }
 
 // enqueueRotations adds records for the programs whose new values these actions write to the copy of a Secret. A candidate can name

@@ -73,10 +73,36 @@ func (t *tracker) collectEvidence(reason v1alpha2.SwitchReason, breakGlassID str
 			})
 		}
 	}
+	evidence.OtherVotes = slices.DeleteFunc(t.validVotes(cand), func(vote record.Vote) bool {
+		return slices.ContainsFunc(evidence.Seats, func(seat record.Seat) bool { return seat.User == vote.User })
+	})
 	if reason == v1alpha2.SwitchBreakGlass {
 		evidence.BreakGlass = t.breakGlassUse(breakGlassID)
 	}
 	return evidence, nil
+}
+
+// validVotes returns the valid votes on a candidate, and never nil. It omits a rejection with a retired key, because auditors
+// could not verify it.
+//
+//guard:i22
+func (t *tracker) validVotes(cand *v1alpha2.CandidateStatus) []record.Vote {
+	votes := []record.Vote{}
+	for _, vote := range t.in.ValidVotes(cand) {
+		signed := t.receiptInSlot(receipt.Vote, vote.Slot)
+		if t.verifier.HasRetiredKey(receipt.Vote, signed) {
+			continue
+		}
+		votes = append(votes, record.Vote{
+			User:     vote.User,
+			Decision: vote.Decision,
+			Rules:    vote.Rules,
+			Time:     vote.At,
+			Comment:  t.in.CommentInSlot(vote.Slot),
+			Receipt:  signed,
+		})
+	}
+	return votes
 }
 
 // authorsAndContributors returns the sorted names of all known people who changed the objects or wrote the code of a candidate.

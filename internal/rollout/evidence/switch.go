@@ -15,7 +15,7 @@ import (
 	"github.com/countersign/countersign/internal/rollout/effect"
 )
 
-// The record of a rollback waits in the status, so it has to be small. The record of the promotion of that revision has all images.
+// The record of a rollback or of an abandoned candidate waits in the status, so it has to be small. That of a promotion has all images.
 const (
 	maxImages      = 32
 	maxImageLength = 512
@@ -60,9 +60,12 @@ func (t *tracker) enqueueRollbackOrRestore() {
 		return
 	}
 	r := t.switchRecord(sw)
-	images := r.Switch.Images[:min(len(r.Switch.Images), maxImages)]
-	r.Switch.Images = slices.DeleteFunc(images, func(image string) bool { return len(image) > maxImageLength })
+	r.Switch.Images = limitImages(r.Switch.Images)
 	t.enqueueRecord(r)
+}
+
+func limitImages(images []string) []string {
+	return slices.DeleteFunc(images[:min(len(images), maxImages)], func(image string) bool { return len(image) > maxImageLength })
 }
 
 // switchRecord returns the record of a switch, without evidence.

@@ -96,6 +96,7 @@ func Track(in *world.World, decision effect.Decision, verifier *receipt.Verifier
 	}
 	t.enqueueRollbackOrRestore()
 	t.enqueueEndOfObservation()
+	t.enqueueAbandonment()
 	t.enqueueVetoes()
 	t.enqueueRotations(decision.Actions)
 	t.enqueueJoinedServices()
@@ -141,6 +142,9 @@ func (t *tracker) requiredRecord(actions []effect.Action) (r record.Record, posi
 		r.Deletion = &record.Deletion{Digest: t.after.Active.Digest}
 		r.AttributeTo(t.in.People) // The webhook does not see deletions, so the user is unknown.
 		return r, positionOf[effect.RemoveFinalizer](actions), nil
+
+	case t.in.IsDeleting() && len(t.waiting) > 0: // The waiting records would disappear with the status.
+		return t.waiting[len(t.waiting)-1], positionOf[effect.RemoveFinalizer](actions), nil
 	}
 	return record.Record{}, noAction, nil
 }
@@ -165,9 +169,13 @@ func (t *tracker) newRecord(kind record.Type, id string) record.Record {
 
 // enqueueRecord adds a record to status.unrecorded, where it waits until the operator has stored it.
 func (t *tracker) enqueueRecord(r record.Record) {
-	entry, _ := json.Marshal(r) // This cannot fail: a record has only texts, numbers and times from JSON.
 	t.waiting = append(t.waiting, r)
-	t.after.Unrecorded = append(t.after.Unrecorded, runtime.RawExtension{Raw: entry})
+	t.after.Unrecorded = append(t.after.Unrecorded, runtime.RawExtension{Raw: encode(r)})
+}
+
+func encode(r record.Record) []byte {
+	entry, _ := json.Marshal(r) // This cannot fail: a record has only texts, numbers and times from JSON.
+	return entry
 }
 
 // updateGateTime stores when a digest first waited for people. That costs no write, because the phase changes at the same time.
@@ -201,6 +209,8 @@ func (t *tracker) enqueueReviews() {
 		r.Review = &record.Review{
 			User:    review.User,
 			Time:    review.At,
+			Verdict: review.Verdict,
+			Comment: review.Comment,
 			Receipt: t.receiptInSlot(receipt.BreakGlassReview, review.Slot),
 			Keys:    t.verifier.Trusted(),
 		}

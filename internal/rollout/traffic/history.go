@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha2"
+	"github.com/countersign/countersign/internal/approval"
 	"github.com/countersign/countersign/internal/rollout/internal/text"
 	"github.com/countersign/countersign/internal/text/wording"
 )
@@ -59,11 +60,21 @@ func (t *State) newHistoryEntry(sw *v1alpha2.SwitchStatus) v1alpha2.HistoryEntry
 		if cand := t.in.Release.Status.Candidate; cand != nil && cand.Digest == sw.To.Digest && sw.Reason != v1alpha2.SwitchReinstate {
 			entry.Cause = text.Clip(cmp.Or(cand.Cause, latestTitle(cand.Provenance)), 256)
 			entry.ApplyTime = cand.StartTime.DeepCopy()
+			entry.RejectedBy = rejectingUsers(t.in.ValidVotes(cand))
 		}
 	} else {
 		entry.Message = text.Clip(sw.Message, 256)
 	}
 	return entry
+}
+
+func rejectingUsers(votes []approval.ValidVote) (users []string) {
+	for _, vote := range votes {
+		if vote.Decision == approval.Reject {
+			users = append(users, vote.User)
+		}
+	}
+	return users
 }
 
 // latestTitle returns the title of an attested commit, or an empty string.

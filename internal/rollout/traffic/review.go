@@ -147,7 +147,7 @@ func (t *State) updatePendingReviews() {
 	for _, pending := range t.PendingReviews {
 		pending.Authors = currentAuthors(t.in, pending.Digest, pending.Authors)
 		if review := ReviewOf(t.in, pending); review != nil {
-			t.markReviewed(pending, review.User)
+			t.markReviewed(pending, review)
 			continue
 		}
 
@@ -179,11 +179,13 @@ func ReviewOf(in *world.World, pending v1alpha2.PendingReview) *approval.BreakGl
 	return nil
 }
 
-// markReviewed stores the reviewer in the switch and in the history.
-func (t *State) markReviewed(pending v1alpha2.PendingReview, reviewer string) {
+// markReviewed stores the review in the switch and in the history, and reports it.
+func (t *State) markReviewed(pending v1alpha2.PendingReview, review *approval.BreakGlassReview) {
 	mark := func(use *v1alpha2.BreakGlassUse) {
 		if use != nil && use.ID == pending.ID {
-			use.ReviewedBy = reviewer
+			use.ReviewedBy = review.User
+			use.Verdict = review.Verdict
+			use.ReviewComment = review.Comment
 			use.ReviewTime = t.in.TimestampPtr()
 		}
 	}
@@ -193,6 +195,10 @@ func (t *State) markReviewed(pending v1alpha2.PendingReview, reviewer string) {
 	if t.Switch != nil {
 		mark(t.Switch.BreakGlass)
 	}
-	t.out.RecordEvent(effect.EventBreakGlassReviewed,
-		fmt.Sprintf("%s reviewed the break-glass by %s (%q)", reviewer, pending.Requesters(), pending.Ticket))
+	recordEvent := t.out.RecordEvent
+	if review.Verdict == v1alpha2.VerdictUnjustified {
+		recordEvent = t.out.RecordWarningEvent
+	}
+	recordEvent(effect.EventBreakGlassReviewed, fmt.Sprintf("%s reviewed the break-glass by %s (%q)%s",
+		review.User, pending.Requesters(), pending.Ticket, wording.AsVerdict(review.Verdict, review.Comment)))
 }

@@ -313,6 +313,11 @@ func (w *World) EvaluateVotes(c *v1alpha2.CandidateStatus) approval.Verdict {
 	return approval.Evaluate(w.Policies, w.ApprovalSubject(c), w.Votes, w.Now)
 }
 
+// ValidVotes returns the signed votes of eligible non-authors on a candidate.
+func (w *World) ValidVotes(c *v1alpha2.CandidateStatus) []approval.ValidVote {
+	return approval.ValidVotes(w.Policies, w.ApprovalSubject(c), w.Votes)
+}
+
 // ApprovalSubject describes a candidate for package approval.
 //
 //guard:i1

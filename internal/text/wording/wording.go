@@ -114,3 +114,22 @@ func OneLine(s string) string {
 
 // ShortDigest is the part of a digest that people read: sha256: and 12 digits.
 func ShortDigest(digest string) string { return digest[:min(len(digest), len("sha256:")+12)] }
+
+// Verdict words the verdict of a break-glass review. An unjustified use stands out in capitals.
+func Verdict(verdict v1alpha2.ReviewVerdict) string {
+	if verdict == v1alpha2.VerdictUnjustified {
+		return strings.ToUpper(string(verdict))
+	}
+	return string(verdict)
+}
+
+// AsVerdict continues a text such as "reviewed by bob" with the verdict and the comment. Old reviews have neither.
+func AsVerdict(verdict v1alpha2.ReviewVerdict, comment string) string {
+	switch {
+	case verdict == "":
+		return ""
+	case comment == "":
+		return " as " + Verdict(verdict)
+	}
+	return fmt.Sprintf(" as %s (%q)", Verdict(verdict), comment)
+}

@@ -295,8 +295,9 @@ func TestReviewOfBreakGlass(t *testing.T) {
 	b.click(".row a")
 	b.shows("You can review this emergency", "shop v1", "What changes")
 	b.inspect("emergency")
+	b.click("[value=unjustified]")
 	b.click("[value=confirm]")
-	b.shows("reviewed by alice@example.com", "!Confirm my review")
+	b.shows("reviewed by alice@example.com as UNJUSTIFIED", "!Confirm my review")
 }
 
 func TestLinks(t *testing.T) {
