@@ -44,8 +44,11 @@ func (t *tracker) enqueueUnlessRepeated(kind record.Type, id, user string, detai
 //guard:i22
 func (t *tracker) enqueueWithinLimits(r record.Record) {
 	if !t.hasRecord(r.ID) && !t.hasRoomFor(r) {
-		first := append(t.waiting, r)[0]
-		r = t.newRecord(r.Type, fmt.Sprint(r.Type, "/after/", first.ID))
+		firstID := r.ID // if this record alone is too large
+		if len(t.waiting) > 0 {
+			firstID = t.waiting[0].ID
+		}
+		r = t.newRecord(r.Type, fmt.Sprint(r.Type, "/after/", firstID))
 		r.Details = &record.Details{Overflow: true}
 		r.AttributeTo(t.in.People)
 	}
