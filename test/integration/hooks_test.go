@@ -114,7 +114,7 @@ func TestAHookIsAStep(t *testing.T) {
 		t.Error("a hook that no step names has not run")
 	}
 	s.Apply(t, "dev", s.manifest(t, "v1", withHookStep))
-	s.Await(t, "the status reports that run", hasWarning("has already run as a hook, without an approval"))
+	s.Await(t, "the status reports that run", hasWarning("has already run, without an approval"))
 	first := upgrade("v1")
 	s.stepRan(t, first, "v1")
 
@@ -185,14 +185,13 @@ func TestJobsThatCannotBeSteps(t *testing.T) {
 	s.allow(t, s.Namespace, "edit", email("dev"))
 	const image = "countersign.local/migrations:v1"
 
-	s.Apply(t, "dev", s.hookJob("seed", image, fieldsOf{}))
+	s.Apply(t, "dev", s.hookJob("seed", image, fieldsOf{"helm.sh/hook": "post-install"}))
 	namesSeed := set("spec.prePromotionJobs", []any{fieldsOf{"name": "seed", "jobRef": fieldsOf{"name": "seed"}}})
-	s.awaitDenial(t, "dev", s.manifest(t, "v1", namesSeed), "Job seed is no hook", "helm.sh/hook")
+	s.awaitDenial(t, "dev", s.manifest(t, "v1", namesSeed), "Job seed is no hook for upgrades", "helm.sh/hook")
 
 	s.Apply(t, "dev", s.manifest(t, "v1", withHookStep))
-	s.Await(t, "the status says that the step does not run", hasWarning("no hook Job migrate-* has arrived"))
+	s.Await(t, "the status names the missing Job", waitsForJob("migrate-*"))
 	for says, annotations := range map[string]fieldsOf{
-		"is no hook,":              {},
 		"is no hook for upgrades":  {"helm.sh/hook": "post-install"},
 		"only after the promotion": {"argocd.argoproj.io/hook": "PostSync"},
 	} {

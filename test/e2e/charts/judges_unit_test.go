@@ -214,6 +214,26 @@ func TestWhatAWarningExcuses(t *testing.T) {
 	}
 }
 
+func TestABrokenRouteNeedsBothWarnings(t *testing.T) {
+	const warning = "Ingress shop is broken"
+	warns := readSnapshot(t, releasedShop, "phase: Stable", "phase: Stable, warnings: ["+warning+"]")
+	broken := finding{judge: routesWaiting, object: "Ingress shop"}
+	for name, row := range map[string]struct {
+		messages string
+		status   snapshot
+		passes   bool
+	}{
+		"both":            {warning, warns, true},
+		"only Helm":       {warning, readSnapshot(t, releasedShop), false},
+		"only the status": {"", warns, false},
+	} {
+		r := result{messages: row.messages, evidence: map[judge]snapshot{routesWaiting: row.status}}
+		if r.accepts(broken) != row.passes {
+			t.Errorf("wrong verdict if %s warn", name)
+		}
+	}
+}
+
 func TestFaultsAfterThePromotionFailDespiteAWarning(t *testing.T) {
 	const reassurance = "Service shop keeps working, like Deployment shop and CronJob invoices"
 	inSpec := func(field string) []string { return []string{"    containers:", "    " + field + "\n    containers:"} }

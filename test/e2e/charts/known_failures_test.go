@@ -12,66 +12,7 @@ import (
 )
 
 // knownFailures lists the product's defects that the charts in testdata expose. The test fails if one of them no longer occurs.
-var knownFailures = knownFailureList{
-	{
-		chart: "ordinary-job", change: "install", judge: jobs,
-		object: "Job migrate-v1", detail: "has completed only in the twin",
-		reason: ordinaryJobIsSkipped,
-	},
-	{
-		chart: "ordinary-job", change: "new tag", judge: jobs,
-		object: "Job migrate-99.0.1", detail: "has completed only in the twin",
-		reason: ordinaryJobIsSkipped,
-	},
-	{
-		chart: "ordinary-job", change: "rollback", judge: jobs,
-		object: "Job migrate-v1", detail: "has completed only in the twin",
-		reason: ordinaryJobIsSkipped,
-	},
-	{
-		chart: "route-port", change: "other ports", judge: routesWaiting,
-		object: "Ingress shop", detail: "leads to the missing port 81 of Service shop",
-		reason: routeChangesEarly,
-	},
-	{
-		chart: "route-port", change: "other ports", judge: routesWaiting,
-		object: "HTTPRoute shop", detail: "leads to the missing port 81 of Service shop",
-		reason: routeChangesEarly,
-	},
-	{
-		chart: "removed-account", change: "set serviceAccount.create=false", judge: waiting,
-		object: "Deployment shop", detail: "cannot start a new Pod without the deleted ServiceAccount shop",
-		reason: dependencyIsPruned,
-	},
-	{
-		chart: "returning-volume", change: "set persistence.enabled=false", judge: waiting,
-		object: "Deployment shop", detail: "cannot start a new Pod without the deleted PersistentVolumeClaim data",
-		reason: dependencyIsPruned,
-	},
-	{
-		chart: "new-main", change: "forget the Release with api.enabled=false", judge: after,
-		object: "Service front", detail: "is active, but not in the twin",
-		reason: serviceStaysSilently,
-	},
-	{
-		chart: "adoption-without-pods", change: "adopt", judge: waiting,
-		object: "CronJob invoices", detail: "running = 0, but before 1",
-		reason: adoptionStopsCronJob,
-	},
-	{
-		chart: "forgotten-service", change: "forget the Release with admin.enabled=false", judge: after,
-		object: "Service shop-admin", detail: "is active, but not in the twin",
-		reason: serviceStaysSilently,
-	},
-}
-
-const (
-	ordinaryJobIsSkipped = "the policy denies the Pods of an ordinary Job, and no step can run it, so the version serves without it"
-	routeChangesEarly    = "a route gets the new port immediately, but its Service only at the promotion"
-	dependencyIsPruned   = "Helm deletes an object that the active revision still needs, before the approval"
-	serviceStaysSilently = "Helm sends no request for a kept Service, so nothing warns if the Release still lists one that the chart lacks"
-	adoptionStopsCronJob = "under regulated, an adopted CronJob without Pods is suspended until the first promotion, with no warning"
-)
+var knownFailures knownFailureList
 
 // A knownFailure matches exactly one finding of one change.
 type knownFailure struct {

@@ -9,6 +9,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/countersign/countersign/api/v1alpha2"
 )
 
 // A finding is an object for which a judge does not hold.
@@ -86,18 +88,44 @@ func (r *result) hasFinding(j judge) bool {
 	return slices.ContainsFunc(r.findings, func(f finding) bool { return f.judge == j })
 }
 
-// accepts reports whether a finding is a deliberate difference of which Helm has warned. The test cannot tell what a warning
-// says about the object that it names, so a warning only excuses a minor difference in the final state.
+// accepts reports whether a finding is a deliberate difference of which people are warned. The test cannot tell what a warning
+// says about the object that it names, so Helm's warning only excuses a minor difference in the final state. There are three exceptions:
 //
-// The exception is a new workload that the team has not added to the Release. It need not serve yet, and neither
-// need its Service, which can be left over from a rollback.
+//   - A new workload that the team has not added to the Release need not serve yet. Neither need its Service, which can be left
+//     over from a rollback.
+//   - Helm sends no request for a Service that it may not prune, so only the status can name one that the Release still lists.
+//   - What cannot wait for the approval needs a warning from both Helm and the status.
 func (r *result) accepts(f finding) bool {
+	isInStatus := !isUnnamed(f.object, r.warningsInStatus(f.judge))
+	if r.cannotWait(f) {
+		return isInStatus && !f.isSilent(r.messages)
+	}
+	isKeptService := r.change.forgetful && f.judge == after && strings.HasPrefix(f.object, "Service ") && r.plain[f.object] == nil
+	if isKeptService && isInStatus {
+		return true
+	}
+
 	isAboutFinalState := f.judge == after || f.judge == gone
 	if !isAboutFinalState || f.isSilent(r.messages) {
 		return false
 	}
 	isUnlisted := r.change.forgetful && (r.before[f.object] == nil || r.before.isLeftOver(f.object))
 	return f.impact == minor || (f.impact == unavailable && isUnlisted)
+}
+
+// cannotWait is true for a route to a new port, and for an adopted CronJob whose Pods the policy denies with or without a Release.
+func (r *result) cannotWait(f finding) bool {
+	isAdoptedCronJob := r.change.verb == adopt && f.judge == waiting && strings.HasPrefix(f.object, "CronJob ")
+	return f.judge == routesWaiting || isAdoptedCronJob
+}
+
+// warningsInStatus returns the warnings of all Releases at the moment of a judge's findings.
+func (r *result) warningsInStatus(j judge) string {
+	var warnings []string
+	for _, release := range objectsOf[*v1alpha2.Release](r.evidence[j]) {
+		warnings = append(warnings, release.Status.Warnings...)
+	}
+	return strings.Join(warnings, "\n")
 }
 
 // isSilent reports whether Helm's messages fail to name the object. If only configuration data differs, they must name the
