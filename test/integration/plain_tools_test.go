@@ -34,8 +34,8 @@ func (s *shop) says(t *testing.T, user, line string, succeeds bool, parts ...str
 	return out
 }
 
-// plainChart has a blue/green Deployment with a ConfigMap and a Secret, and an in-place worker. The value extra adds objects.
-const plainChart = `apiVersion: v1
+// shopAndMailChart has a blue/green Deployment with a ConfigMap and a Secret, and an in-place worker. The value extra adds objects.
+const shopAndMailChart = `apiVersion: v1
 kind: ConfigMap
 metadata: {name: settings}
 data: {LEVEL: "{{ .Values.level | default "quiet" }}", REGION: north}
@@ -102,7 +102,7 @@ func (s *helmShop) ship(t *testing.T, flags ...string) *v1alpha2.Release {
 
 func TestApprovingWithKubectlAlone(t *testing.T) {
 	sharedPool.join(t)
-	s := openHelmShop(t, plainChart)
+	s := openHelmShop(t, shopAndMailChart)
 	first := s.ship(t, "--set=tag=v1").Status.Active.Digest
 	_, digest := s.deploy(t, "--set=tag=v2,level=verbose")
 	review := s.Await(t, "the status has the review", func(r *v1alpha2.Release) bool { return r.Status.Review != nil }).Status.Review
@@ -145,7 +145,7 @@ func TestAStoppedTemplateIsNeverRolledOut(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			sharedPool.join(t)
-			s := openHelmShop(t, plainChart)
+			s := openHelmShop(t, shopAndMailChart)
 			first := s.ship(t, "--set=tag=v1").Status.Active.Digest
 			_, digest := s.deploy(t, "--set=tag=v2")
 			stop(t, s, digest)
@@ -176,7 +176,7 @@ func TestAStoppedTemplateIsNeverRolledOut(t *testing.T) {
 
 func TestReplacingAManifestIgnoresOurWrites(t *testing.T) {
 	sharedPool.join(t)
-	s := openHelmShop(t, plainChart)
+	s := openHelmShop(t, shopAndMailChart)
 	s.ship(t, "--set=tag=v1")
 
 	// The API server sees the same request if the operator writes between the read and the write of helm upgrade --force.
@@ -207,7 +207,7 @@ func TestReplacingAManifestIgnoresOurWrites(t *testing.T) {
 
 func TestARestartSaysHowToShipTheSameTag(t *testing.T) {
 	sharedPool.join(t)
-	s := openHelmShop(t, plainChart)
+	s := openHelmShop(t, shopAndMailChart)
 	number := s.ship(t, "--set=tag=v1").Status.RevisionNumber
 
 	const keepsDigest = "A restart keeps the pinned image digests"
@@ -224,7 +224,7 @@ func TestARestartSaysHowToShipTheSameTag(t *testing.T) {
 
 func TestEachVerbSaysThatItsContentWaits(t *testing.T) {
 	sharedPool.join(t)
-	s := openHelmShop(t, plainChart)
+	s := openHelmShop(t, shopAndMailChart)
 	s.ship(t, "--set=tag=v1")
 	const (
 		waits    = "This change does not serve yet: Release shop still serves v1. New Pods start before the approval"
@@ -266,7 +266,7 @@ func (s *shop) awaitInSummary(t *testing.T, text string) {
 
 func TestAnOrdinaryJobRunsAfterTheApproval(t *testing.T) {
 	sharedPool.join(t)
-	s := openHelmShop(t, plainChart+ordinaryJob)
+	s := openHelmShop(t, shopAndMailChart+ordinaryJob)
 	s.regulate(t, "")
 	promote := func(tag string) {
 		t.Helper()
@@ -313,7 +313,7 @@ metadata: {name: smoke, annotations: {helm.sh/hook: post-upgrade}}
 spec: {restartPolicy: Never, containers: [{name: test, image: "countersign.local/demoapp:v2"}]}
 `
 	sharedPool.join(t)
-	s := openHelmShop(t, plainChart+ordinaryJob)
+	s := openHelmShop(t, shopAndMailChart+ordinaryJob)
 	s.ship(t, "--set=tag=v1")
 	s.deploy(t, "--set=tag=v2")
 	s.awaitInSummary(t, "Job migrate-v2 has already run, without an approval")
