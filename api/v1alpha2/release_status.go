@@ -115,6 +115,8 @@ type ReleaseStatus struct {
 	// rolledBackChanges remembers the changes that were rolled back or withdrawn, latest first. If a
 	// candidate repeats one of these changes, the authors of that change are its authors too.
 	RolledBackChanges []AuthoredChange `json:"rolledBackChanges,omitempty" status:"internal"`
+	// setbacks lists the rollbacks, vetoes and failed tests since the last revision that passed its observation, at most 8 of each kind.
+	Setbacks []Setback `json:"setbacks,omitempty" status:"internal"`
 	// unlistedServices lists the protected Services that spec.services no longer has. The users who removed them are authors of
 	// each candidate, until a promotion ends the protection.
 	UnlistedServices []UnlistedService `json:"unlistedServices,omitempty" status:"internal"`
@@ -132,6 +134,9 @@ type ReleaseStatus struct {
 	// +listType=atomic
 	// +kubebuilder:validation:MaxItems=64
 	UnmanagedWorkloads []UnmanagedWorkloadStatus `json:"unmanagedWorkloads,omitempty"`
+	// injectedConfig lists the ConfigMaps and Secrets of the same chart or application that a mutating webhook has added to the Pods.
+	// No approval covers them.
+	InjectedConfig []ConfigRef `json:"injectedConfig,omitempty" status:"internal"`
 	// adoptedDigest is the digest of the revision that the objects in spec.workloads ran when the Release
 	// arrived. Unset if they ran nothing, and after the first promotion.
 	AdoptedDigest string `json:"adoptedDigest,omitempty" status:"internal"`
@@ -1039,7 +1044,9 @@ type VoteStatus struct {
 	Rule string `json:"rule,omitempty"`
 	// why explains why the vote counts or not.
 	Why string `json:"why"`
-	// vetoReason is the comment on a rejection that counts. Unset for other votes.
+	// rejects is true for a valid rejection of the current candidate, with or without a veto.
+	Rejects bool `json:"rejects,omitempty" status:"internal"`
+	// vetoReason is the comment on a valid rejection of the candidate, also if its user has no veto. Unset for other votes.
 	// +optional
 	VetoReason string `json:"vetoReason,omitempty"`
 	// time is when the user voted.

@@ -161,6 +161,9 @@ type LeftMemory struct {
 	// rolledBackChanges has the changes that were rolled back or withdrawn, and those of the last candidate.
 	// +optional
 	RolledBackChanges []AuthoredChange `json:"rolledBackChanges,omitempty"`
+	// setbacks lists the rollbacks, vetoes and failed tests since the last successful release.
+	// +optional
+	Setbacks []Setback `json:"setbacks,omitempty"`
 }
 
 // ReleaseIndexList is a list of ReleaseIndexes.

@@ -65,6 +65,21 @@ func TestEachCommandThatMovesTrafficAsks(t *testing.T) {
 	sitAt(t, "waiting", nil).wants(t, strings.NewReader("\n"), "leave shop", false, "from v1 to", "(v2)")
 }
 
+func TestTheLastApproverSeesARejection(t *testing.T) {
+	rejected := func(rel *v1alpha2.Release) {
+		vote := v1alpha2.VoteStatus{Slot: "quinn", User: "quinn", Decision: "reject", Rejects: true, VetoReason: "rounds wrongly"}
+		rel.Status.Votes = append(rel.Status.Votes, vote)
+	}
+	s := sitAt(t, "waiting", rejected)
+	for _, command := range []string{"status shop", "explain shop", "diff shop", "approve shop", "approve shop --digest " + s.release(t).Status.Candidate.Digest} {
+		out, _ := s.run(strings.NewReader("\n"), strings.Fields(command)...)
+		beforeQuestion, _, asks := strings.Cut(out, "[y/N]")
+		if !strings.Contains(beforeQuestion, "! Rejected by quinn, who has no veto: “rounds wrongly”") || asks != strings.HasPrefix(command, "approve") {
+			t.Errorf("%s prints\n%s", command, out)
+		}
+	}
+}
+
 func crashed(rel *v1alpha2.Release) {
 	rel.Status.RolledBack.Evidence = v1alpha2.RollbackEvidence{Check: "live", Message: "Pod shop-1 answered 503", Pods: []string{"shop-1"}}
 }

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 
 # Two people must approve a Release in namespace shop before it gets traffic: one from qa and one
-# from security. Security can also veto it.
+# from security. Both groups can also veto it.
 apiVersion: countersign.dev/v1alpha2
 kind: ApprovalPolicy
 metadata:
@@ -13,6 +13,7 @@ spec:
   - name: qa
     requiredApprovals: 1
     groups: [qa]
+    canVeto: true
   - name: security
     requiredApprovals: 1
     groups: [security]

@@ -186,6 +186,7 @@ func TestIndexKeepsWhatADeletedReleaseLeaves(t *testing.T) {
 		rel.Status.Active = &v1alpha2.ActiveStatus{RevisionStatus: v1alpha2.RevisionStatus{
 			Digest: "d1", Color: v1alpha2.Blue, RemovedServices: []string{"old"}, PortHashes: map[string]string{"shop": "p", "admin": "p", "old": "p"},
 		}}
+		rel.Status.Setbacks = []v1alpha2.Setback{{Kind: v1alpha2.SetbackVeto, By: "bob"}}
 		return rel
 	}
 	routed := &corev1.Service{
@@ -209,6 +210,9 @@ func TestIndexKeepsWhatADeletedReleaseLeaves(t *testing.T) {
 	}
 	wants("after the promotion", nil, "map[admin:shop shop:shop] shop ")
 	wants("after the deletion", vanish(), "map[admin:shop shop:shop] shop d1")
+	if memory := reconciled(t, c).Left["shop"].Memory; len(memory.Setbacks) != 1 {
+		t.Errorf("the index lacks the setbacks: %+v", memory)
+	}
 	api := release("api", "shop")
 	api.Finalizers, api.Status.Active = []string{v1alpha2.Finalizer}, &v1alpha2.ActiveStatus{}
 	t.Run("sec/824 another Release that names its Service frees nothing", func(t *testing.T) {

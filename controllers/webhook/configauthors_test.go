@@ -25,6 +25,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/json"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/client/fake"
 	"sigs.k8s.io/controller-runtime/pkg/webhook/admission"
 )
 
@@ -33,6 +34,8 @@ type configWrites struct {
 	t       *testing.T
 	webhook ConfigWebhook
 	secret  *corev1.Secret
+	// warnings are those of the last write.
+	warnings []string
 }
 
 func newConfigWrites(t *testing.T) *configWrites {
@@ -61,6 +64,7 @@ func (w *configWrites) write(by authenticationv1.UserInfo, dryRun bool, change f
 	if !response.Allowed {
 		w.t.Fatalf("it refuses a write: %+v", response.Result)
 	}
+	w.warnings = response.Warnings
 	raw, err := json.Marshal(response.Patches)
 	if err != nil {
 		w.t.Fatal(err)
@@ -105,6 +109,24 @@ func (w *configWrites) wants(since string, known bool, authors ...string) {
 	got, all := configcopy.AuthorsSince(changes, since)
 	if !reflect.DeepEqual(got, authors) || all != known {
 		w.t.Errorf("got authors %v (%v), want %v (%v)", got, all, authors, known)
+	}
+}
+
+func TestAChangeOfInjectedConfigGetsAWarning(t *testing.T) {
+	scheme := runtime.NewScheme()
+	if err := v1alpha2.AddToScheme(scheme); err != nil {
+		t.Fatal(err)
+	}
+	for kind, want := range map[v1alpha2.ConfigKind]int{v1alpha2.Secret: 1, v1alpha2.ConfigMap: 0} {
+		rel := &v1alpha2.Release{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "shop"}}
+		rel.Status.InjectedConfig = []v1alpha2.ConfigRef{{Kind: kind, Name: "password"}}
+		w := newConfigWrites(t)
+		w.webhook.live = fake.NewClientBuilder().WithScheme(scheme).WithObjects(rel).Build()
+		w.write(person("alice"), false, data("1"))
+		w.write(person("alice"), false, data("2"))
+		if got := strings.Count(strings.Join(w.warnings, "\n"), "does not cover Secret password"); got != want {
+			t.Errorf("if a %s is injected, the warnings are %q", kind, w.warnings)
+		}
 	}
 }
 

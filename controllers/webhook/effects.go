@@ -269,7 +269,8 @@ func (w *ConfigWebhook) announceConfigChange(ctx context.Context, req admission.
 		return nil
 	}
 	dataHash, _ := configcopy.NewHasher(key).Of(sent) // an empty hash matches no revision
-	isThisObject := func(c v1alpha2.ConfigCopy) bool { return string(c.Kind) == req.Kind.Kind && c.Name == req.Name }
+	ref := v1alpha2.ConfigRef{Kind: v1alpha2.ConfigKind(req.Kind.Kind), Name: req.Name}
+	isThisObject := func(c v1alpha2.ConfigCopy) bool { return c.Original() == ref }
 	hasData := func(revision *v1alpha2.RevisionStatus) bool {
 		hasSameData := func(c v1alpha2.ConfigCopy) bool { return isThisObject(c) && c.Hash == dataHash }
 		return slices.ContainsFunc(revision.Config, hasSameData)
@@ -279,6 +280,9 @@ func (w *ConfigWebhook) announceConfigChange(ctx context.Context, req admission.
 	for rel, err := range firstReleasesIn(ctx, w.live, req.Namespace) {
 		if err != nil {
 			return nil // a list that has failed or is incomplete costs only a warning
+		}
+		if slices.Contains(rel.Status.InjectedConfig, ref) {
+			return []string{"Release " + rel.Name + ": " + summary.DescribeInjectedConfig(ref)}
 		}
 		if active := rel.Status.Active; active != nil && slices.ContainsFunc(active.Config, isThisObject) {
 			warnings, _ := w.announcer.announce(ctx, objectChange{req: req, release: rel, isPartOf: hasData})

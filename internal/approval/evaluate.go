@@ -312,6 +312,7 @@ func (e *electorate) matchingSeatGroups(user string, groups, permitted []string)
 //guard:i6
 func (b *ballot) applyRejection(vote int) {
 	v := &b.votes[vote]
+	v.Rejects = true
 	b.rejectionSlots[b.persons.personID(v.User)] = v.Slot
 	if _, isAuthor := b.findAuthorAccount(v.User); isAuthor {
 		v.Counted = true

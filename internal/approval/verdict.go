@@ -112,6 +112,8 @@ type ExplainedVote struct {
 	Vote
 	// Counted is true if the vote has an effect. It fills a seat or is a veto.
 	Counted bool
+	// Rejects is true for a valid rejection of the subject, with or without a veto.
+	Rejects bool
 	// Rule is the rule under which the vote counts, as policy/rule, or empty.
 	Rule string
 	// Why says what the vote does, or what to do so that it counts. It is one sentence without a

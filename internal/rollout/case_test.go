@@ -419,7 +419,7 @@ func (w *model) observe() world.World {
 	}
 	if a := w.rel.Status.Active; a != nil && s.IsDeleting() {
 		w.left = v1alpha2.LeftRevision{Digest: a.Digest, Color: a.Color, TemplateHash: a.TemplateHash, PortHashes: a.PromotedPorts()}
-		w.left.Memory = &v1alpha2.LeftMemory{Active: *a.DeepCopy(), PodContent: w.rel.Status.PodContent}
+		w.left.Memory = &v1alpha2.LeftMemory{Active: *a.DeepCopy(), PodContent: w.rel.Status.PodContent, Setbacks: w.rel.Status.Setbacks}
 		w.left.Memory.Active.Retired = a.RedeployableRevision(w.rel.Status.Previous)
 	}
 	s.RevisionOfDeletedRelease = w.left

@@ -36,7 +36,7 @@ import (
 type Summary struct {
 	// Title names the application and both versions.
 	Title string `json:"title"`
-	// Warnings are the changes that widen what the Pods may do, or that weaken the safety net.
+	// Warnings begin with BadNews. The others are the changes that widen what the Pods may do, or that weaken the safety net.
 	Warnings []string `json:"warnings,omitempty"`
 	// LeftOut is a sentence that says how much Rows leaves out. It is empty if Rows has all changes.
 	LeftOut string `json:"leftOut,omitempty"`
@@ -54,6 +54,8 @@ type Answer struct {
 
 // Facts are what people know about a revision, apart from its content.
 type Facts struct {
+	// BadNews comes before all other warnings.
+	BadNews []string
 	// Cause and Provenance have the reason for the revision.
 	Cause      string
 	Provenance []v1alpha2.Provenance
@@ -82,6 +84,7 @@ func Of(before, after *revision.Revision, changes []Change, facts Facts) Summary
 	if before == nil && facts.HasEarlierRevision {
 		s.Warnings = slices.Insert(s.Warnings, 0, "The earlier revision is not available, so everything appears as new")
 	}
+	s.Warnings = slices.Concat(facts.BadNews, s.Warnings)
 	undo := describeReinstatement(after, before != nil || facts.HasEarlierRevision)
 	for _, object := range facts.RequiredObjects {
 		if object.Missing && !object.OnlyForRollback {
@@ -181,6 +184,7 @@ func countChanges(changes []Change) string {
 func FactsOf(status *v1alpha2.ReleaseStatus) Facts {
 	candidate := status.Candidate
 	facts := Facts{
+		BadNews:    BadNews(status),
 		Cause:      candidate.Cause,
 		Provenance: candidate.Provenance,
 		Authors:    slices.Clone(candidate.Authors),

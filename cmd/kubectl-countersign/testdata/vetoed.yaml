@@ -231,6 +231,7 @@ status:
     why: it counts for shop/qa
   - counted: true
     decision: reject
+    rejects: true
     vetoReason: the image has a known hole
     rule: shop/security
     slot: bob

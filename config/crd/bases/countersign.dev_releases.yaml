@@ -2662,8 +2662,9 @@ spec:
                         valid receipt.
                       type: string
                     vetoReason:
-                      description: vetoReason is the comment on a rejection that counts.
-                        Unset for other votes.
+                      description: vetoReason is the comment on a valid rejection
+                        of the candidate, also if its user has no veto. Unset for
+                        other votes.
                       type: string
                     why:
                       description: why explains why the vote counts or not.

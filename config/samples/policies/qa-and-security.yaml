@@ -1,7 +1,7 @@
 # Copyright The Countersign Authors.
 # SPDX-License-Identifier: Apache-2.0
 
-# Two people must approve: one from qa and one from security. Security can also veto. Images need a
+# Two people must approve: one from qa and one from security. Both groups can also veto. Images need a
 # digest, so that the running images are the approved ones.
 apiVersion: countersign.dev/v1alpha2
 kind: ApprovalPolicy
@@ -13,6 +13,7 @@ spec:
   - name: qa
     requiredApprovals: 1
     groups: [qa]
+    canVeto: true
   - name: security
     requiredApprovals: 1
     groups: [security]

@@ -14,6 +14,7 @@ spec:
   - name: qa
     requiredApprovals: 1
     groups: [qa]
+    canVeto: true
   - name: security
     requiredApprovals: 1
     groups: [security]

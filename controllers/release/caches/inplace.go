@@ -39,11 +39,7 @@ func trimCronJob(c *batchv1.CronJob) {
 //guard:i2
 func Copies(o metav1.Object, pod corev1.PodSpec) (refs []v1alpha2.ConfigRef) {
 	if len(pod.Containers) == 0 { // it is from the cache
-		for key := range strings.FieldsSeq(o.GetAnnotations()[copiesKey]) {
-			kind, name, _ := strings.Cut(key, "/")
-			refs = append(refs, v1alpha2.ConfigRef{Kind: v1alpha2.ConfigKind(kind), Name: name})
-		}
-		return refs
+		return decodeConfigRefs(o.GetAnnotations()[copiesKey])
 	}
 	for _, s := range configcopy.Sources(corev1.PodTemplateSpec{Spec: pod}) {
 		if configcopy.IsCopyName(o.GetLabels()[v1alpha2.ReleaseLabel], s.Name) && len(refs) < speccheck.MaxCopies {
@@ -58,11 +54,23 @@ func inPlaceAnnotations(o metav1.Object, pod corev1.PodSpec) map[string]string {
 	if !v1alpha2.HasInPlaceLabel(o.GetLabels()) {
 		return nil
 	}
+	return map[string]string{copiesKey: encodeConfigRefs(Copies(o, pod))}
+}
+
+func encodeConfigRefs(refs []v1alpha2.ConfigRef) string {
 	var keys []string
-	for _, ref := range Copies(o, pod) {
+	for _, ref := range refs {
 		keys = append(keys, ConfigKey(ref.Kind, ref.Name))
 	}
-	return map[string]string{copiesKey: strings.Join(keys, " ")}
+	return strings.Join(keys, " ")
+}
+
+func decodeConfigRefs(text string) (refs []v1alpha2.ConfigRef) {
+	for key := range strings.FieldsSeq(text) {
+		kind, name, _ := strings.Cut(key, "/")
+		refs = append(refs, v1alpha2.ConfigRef{Kind: v1alpha2.ConfigKind(kind), Name: name})
+	}
+	return refs
 }
 
 // BlankInstance returns the Deployment or CronJob of a slot with only its name.

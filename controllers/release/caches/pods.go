@@ -13,10 +13,13 @@ import (
 
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/util/validation"
 	"k8s.io/utils/ptr"
 
 	"github.com/countersign/countersign/api/v1alpha2"
+	"github.com/countersign/countersign/internal/revision/configcopy"
 	"github.com/countersign/countersign/internal/revision/imageref"
+	"github.com/countersign/countersign/internal/workload/application"
 )
 
 // A cached Pod has these annotations instead of its containers. Thousands of Pods with many
@@ -29,6 +32,7 @@ const (
 	initKey     = "init"
 	probeKey    = "probe"
 	lostKey     = "lost"
+	uncopiedKey = "uncopied"
 )
 
 // maxImageBytes limits cached image names. No node can run an image with a longer name.
@@ -49,6 +53,7 @@ func TrimPod(p *corev1.Pod) {
 	test := encodeTest(p)
 	logs := Logs(p)
 	ofInPlace := inPlaceAnnotations(p, p.Spec)
+	uncopied := UncopiedConfig(p)
 	conditions := p.Status.Conditions
 
 	// Drop the fields.
@@ -87,6 +92,28 @@ func TrimPod(p *corev1.Pod) {
 	if test != "" {
 		p.Annotations[testKey] = test
 	}
+	if len(uncopied) > 0 {
+		p.Annotations[uncopiedKey] = encodeConfigRefs(uncopied)
+	}
+}
+
+// maxUncopied has room for the 16 entries of spec.config.live, and for as many injected objects.
+const maxUncopied = 32
+
+// UncopiedConfig returns the ConfigMaps and Secrets that a Pod uses directly, instead of a copy. It omits the CA bundles that almost
+// every Pod has, so the result is usually empty.
+func UncopiedConfig(p *corev1.Pod) (refs []v1alpha2.ConfigRef) {
+	if isFromCache(p) {
+		return decodeConfigRefs(p.Annotations[uncopiedKey])
+	}
+	for _, source := range configcopy.Sources(corev1.PodTemplateSpec{Spec: p.Spec}) {
+		isCopy := configcopy.IsCopyName(p.Labels[v1alpha2.ReleaseLabel], source.Name)
+		canExist := len(validation.IsDNS1123Subdomain(source.Name)) == 0 // The API server accepts any name in a volume.
+		if !isCopy && canExist && !application.IsCABundle(source.Name) {
+			refs = append(refs, source.ConfigRef)
+		}
+	}
+	return refs[:min(len(refs), maxUncopied)]
 }
 
 // encodeImages returns the value of imagesKey, which has a line for each container with its name and image.

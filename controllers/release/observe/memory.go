@@ -38,6 +38,8 @@ type Memory struct {
 	unusedSources versionCache[time.Time]
 	// config has ConfigMaps and Secrets. configOfHooks has those that only a stored hook still has.
 	config, configOfHooks versionCache[configData]
+	// isOfApplication says for each injected ConfigMap and Secret whether it belongs to the Release's application.
+	isOfApplication versionCache[bool]
 	// hookJobs has the stored hooks, by the UIDs of their Jobs.
 	hookJobs versionCache[hookJob]
 

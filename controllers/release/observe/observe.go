@@ -136,6 +136,7 @@ func (o *Observer) Read(ctx context.Context, rel *v1alpha2.Release, results []ch
 	o.findPrunedObjects(ctx, &w)
 	o.findPrunedServices(ctx, &w)
 	o.findWorkloadsOfApplication(&w)
+	o.findInjectedConfig(ctx, &w)
 	return w, nil
 }
 

@@ -164,6 +164,7 @@ func podOf(object *corev1.Pod) world.Pod {
 		IsRoutable:   object.Labels[v1alpha2.RoutableLabel] != "",
 		Role:         object.Labels[v1alpha2.RoleLabel],
 	}
+	pod.UncopiedConfig = caches.UncopiedConfig(object)
 	if pod.Terminating {
 		pod.GracePeriod = time.Duration(ptr.Deref(object.DeletionGracePeriodSeconds, 0)) * time.Second
 		pod.DeletionTime = object.DeletionTimestamp.Add(-pod.GracePeriod)

@@ -265,13 +265,17 @@ func (p *page) printSummary(s *summary.Summary) {
 		return
 	}
 	p.printHeading(s.Title)
+	p.printWarnings(s.Warnings)
 	if s.LeftOut != "" {
 		p.printMessage("! "+s.LeftOut+". Read every line of the changes before you approve", bad)
 	}
-	for _, warning := range s.Warnings {
+	printList(p, "", s.Answers, func(a summary.Answer) []cell { return newRow(a.Question, a.Text) })
+}
+
+func (p *page) printWarnings(warnings []string) {
+	for _, warning := range warnings {
 		p.printMessage("! "+warning, bad)
 	}
-	printList(p, "", s.Answers, func(a summary.Answer) []cell { return newRow(a.Question, a.Text) })
 }
 
 func (p *page) printRows(s *summary.Summary) {

@@ -31,6 +31,7 @@ func (r Report) Text(style Style) string {
 	if r.otherProblem != "" {
 		p.printLine(cell{"Problem: " + r.otherProblem, bad})
 	}
+	p.printWarnings(r.BadNews)
 	p.printUnlessEmpty(r.URL, "In the browser: %s")
 	p.printLine()
 

@@ -34,6 +34,8 @@ const (
 type Report struct {
 	Summary
 	Outcome Outcome `json:"outcome"`
+	// BadNews begins the candidate's summary. It is empty for a stopped candidate, which Outcome explains.
+	BadNews []string `json:"badNews,omitempty"`
 	// URL is the web page of the Release, or empty.
 	URL string `json:"url,omitempty"`
 	// Colors begins with the active revision.
@@ -199,6 +201,9 @@ func ReportOf(w *World) Report {
 	}
 	if candidate := status.Candidate; candidate != nil && candidate.Halted == nil {
 		r.Excluded = approval.Exclusions(w.People, candidate)
+		if candidate.VetoTime == nil {
+			r.BadNews = summary.BadNews(status)
+		}
 	}
 
 	if w.Person == nil {

@@ -199,6 +199,18 @@ func parse(image string) (parsed Image) {
 	return parsed
 }
 
+// Contains reports whether a list has the same image. Digests decide if both references have one, and otherwise the name and the tag.
+func Contains(images []string, image string) bool {
+	wanted := Parse(image)
+	return wanted.Name != "" && slices.ContainsFunc(images, func(listed string) bool {
+		other := Parse(listed)
+		if other.Digest != "" && wanted.Digest != "" {
+			return other.Digest == wanted.Digest
+		}
+		return other.Name == wanted.Name && other.Tag == wanted.Tag
+	})
+}
+
 // All returns all images of a spec, sorted: those of the template, the parts, the steps and the checks. pinned are
 // the tags that the operator has resolved.
 //

@@ -205,7 +205,8 @@ func (c *State) lostRoutes() (services []string) {
 	return services
 }
 
-func (c *State) baseline() authors.Baseline {
+// Baseline is what the changes of a revision are relative to.
+func (c *State) Baseline() authors.Baseline {
 	base := authors.Baseline{Settings: c.in.Settings}
 	if c.serving.Active != nil {
 		base.Active = c.in.ContentOf(&c.serving.Active.RevisionStatus)
@@ -234,7 +235,7 @@ func (c *State) addAuthorsOfEarlierChanges(content *revision.Revision) {
 	if len(c.earlierChanges) == 0 {
 		return
 	}
-	authors.Of(c.Status).WithRepeated(c.earlierChanges, c.baseline().ChangedFields(content), c.in.People).StoreIn(c.Status)
+	authors.Of(c.Status).WithRepeated(c.earlierChanges, c.Baseline().ChangedFields(content), c.in.People).StoreIn(c.Status)
 	c.addAuthorsOfObjects()
 }
 
@@ -244,7 +245,7 @@ func (c *State) addAuthorsOfEarlierChanges(content *revision.Revision) {
 func (c *State) attributeChanges(replaced *v1alpha2.CandidateStatus) {
 	content := c.in.NewestRevision()
 	content.SecretKeys = c.in.SecretKeysOf(content.Config)
-	attribution := authors.Attribute(content, c.baseline(), replaced, c.writes())
+	attribution := authors.Attribute(content, c.Baseline(), replaced, c.writes())
 	c.Status.Changes = attribution.Changes
 	c.Status.RepeatsUnknownChange = attribution.RepeatsUnknownChange
 	c.earlierChanges = c.earlierChanges.With(attribution.Withdrawn...)
@@ -286,7 +287,7 @@ func (c *State) forgetChangesIfActive() {
 func (c *State) rememberRolledBackChange(failed *v1alpha2.ActiveStatus) {
 	var fields []string
 	if content := c.in.ContentOf(&failed.RevisionStatus); content != nil {
-		fields = c.baseline().ChangedFields(content)
+		fields = c.Baseline().ChangedFields(content)
 	}
 	c.earlierChanges = c.earlierChanges.WithRolledBack(failed, fields)
 }

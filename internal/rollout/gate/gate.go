@@ -180,10 +180,11 @@ func (g *State) addVoteToStatus(vote approval.ExplainedVote) {
 		User:     text.Clip(vote.User, 253),
 		Decision: text.Clip(string(vote.Decision), 16),
 		Counted:  vote.Counted,
+		Rejects:  vote.Rejects,
 		Rule:     text.Clip(vote.Rule, 320),
 		Why:      text.Clip(vote.Why, 512),
 	}
-	if vote.Counted && vote.Decision == approval.Reject {
+	if vote.Rejects {
 		entry.VetoReason = g.in.CommentInSlot(vote.Slot)
 	}
 	if !vote.At.IsZero() {

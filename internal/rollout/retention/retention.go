@@ -3,7 +3,7 @@
 
 // Package retention is the stage for the objects that revisions need or leave behind: copies of ConfigMaps and
 // Secrets, ControllerRevisions, Jobs and old votes. Deleting a Release must not end its traffic, so the stage
-// also hands the running application over to its Services.
+// also hands the running application over to its Services. It keeps the list of rollbacks, vetoes and failed tests for approvers.
 //
 //	Plan          restores what the revisions in the status need, and deletes the rest
 //	PlanDeletion  cleans up after a deleted Release, and makes its Services the owners of the application
@@ -43,6 +43,10 @@ type State struct {
 	requiredObjects []v1alpha2.RequiredObject
 	// unmanagedWorkloads is the next status.unmanagedWorkloads.
 	unmanagedWorkloads []v1alpha2.UnmanagedWorkloadStatus
+	// injectedConfig is the next status.injectedConfig.
+	injectedConfig []v1alpha2.ConfigRef
+	// setbacks is the next status.setbacks.
+	setbacks []v1alpha2.Setback
 	// SwitchRequest is the switch that a deletion waits for, or nil.
 	SwitchRequest *effect.SwitchRequest
 
@@ -59,6 +63,8 @@ func newState(in *world.World, services traffic.State, active serving.State, can
 		outdatedSecrets:    in.Release.Status.OutdatedSecrets,
 		requiredObjects:    in.Release.Status.RequiredObjects,
 		unmanagedWorkloads: in.Release.Status.UnmanagedWorkloads,
+		injectedConfig:     in.Release.Status.InjectedConfig,
+		setbacks:           in.Release.Status.Setbacks,
 		traffic:            services,
 		serving:            active,
 		candidate:          cand,
@@ -73,6 +79,8 @@ func (u *State) FillStatus(status *v1alpha2.ReleaseStatus) {
 	status.OutdatedSecrets = u.outdatedSecrets
 	status.RequiredObjects = u.requiredObjects
 	status.UnmanagedWorkloads = u.unmanagedWorkloads
+	status.InjectedConfig = u.injectedConfig
+	status.Setbacks = u.setbacks
 }
 
 // Plan restores what the revisions in the new status need, and deletes what none of them needs.
@@ -115,6 +123,8 @@ func Plan(in *world.World, services traffic.State, active serving.State, cand ca
 	}
 	u.listUnmanagedWorkloads()
 	u.warnOfWhatRollbackLeaves()
+	u.injectedConfig = u.in.Application.InjectedConfig
+	u.listSetbacks()
 	return u
 }
 

@@ -72,6 +72,9 @@ func hasPassed(active *v1alpha2.ActiveStatus) bool {
 	return active.CompletionTime != nil && wasHealthy
 }
 
+// ActiveHasPassed reports whether the active revision has passed its observation.
+func (s *State) ActiveHasPassed() bool { return s.Active != nil && hasPassed(s.Active) }
+
 // listsImagesOf spares each later decision the search for the images of the active revision.
 func listsImagesOf(active *v1alpha2.ActiveStatus, passed map[string]v1alpha2.PassedImage) bool {
 	for _, image := range passed {

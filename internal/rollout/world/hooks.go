@@ -97,6 +97,8 @@ type Application struct {
 	Name string
 	// Workloads are the other workloads with this application. If Name is empty, they are those without one.
 	Workloads []UnmanagedWorkload
+	// InjectedConfig has the entries of World.InjectedConfig that belong to this application.
+	InjectedConfig []v1alpha2.ConfigRef
 	// ReadTime is when the operator has looked for them, or zero. It does so only while approvers may need them.
 	ReadTime time.Time
 	// IsBeingRead is true while the operator reads a newer list.

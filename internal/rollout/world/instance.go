@@ -122,6 +122,8 @@ type Pod struct {
 	// Images that its containers run, by container: as the Pod names them if that has a
 	// digest, or else as the kubelet reports them. Empty before a container starts.
 	Images map[string]string
+	// UncopiedConfig has the ConfigMaps and Secrets that it uses directly, instead of a copy.
+	UncopiedConfig []v1alpha2.ConfigRef
 }
 
 // IsServing reports whether the Pod receives the traffic of a Service that selects it.

@@ -9,6 +9,7 @@ import (
 	"cmp"
 	"strings"
 
+	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
@@ -38,6 +39,17 @@ func Of(object metav1.Object) string {
 	argoName, _, _ := strings.Cut(annotations[ArgoAnnotation], ":")
 	name := cmp.Or(annotations[HelmAnnotation], argoName, labels[FluxLabel], labels[InstanceLabel])
 	return strings.Clone(name[:min(len(name), maxName)])
+}
+
+// IsOfPlatform reports whether an object belongs to no application: a ServiceAccount token, or an unmarked object that has a controller.
+func IsOfPlatform(object metav1.Object) bool {
+	isToken := object.GetAnnotations()[corev1.ServiceAccountNameKey] != ""
+	return isToken || (Of(object) == "" && metav1.GetControllerOfNoCopy(object) != nil)
+}
+
+// IsCABundle reports whether Kubernetes, Istio or OpenShift publishes a ConfigMap with this name in each namespace.
+func IsCABundle(name string) bool {
+	return name == "kube-root-ca.crt" || name == "istio-ca-root-cert" || name == "openshift-service-ca.crt"
 }
 
 // Tool is the program that applies and prunes an object.

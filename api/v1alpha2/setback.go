@@ -1,0 +1,53 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package v1alpha2
+
+// Setback is a rollback, a veto or a failed test of a revision. Approvers see it if a candidate repeats that revision's changes.
+type Setback struct {
+	// kind is Rollback, Veto, AuthorVeto, CheckFailure or JobFailure.
+	Kind SetbackKind `json:"kind"`
+	// by names the user, the check or the pre-promotion Job that stopped the revision. For a rollback, it is unset unless
+	// a user requested it with the annotation.
+	// +optional
+	By string `json:"by,omitempty"`
+	// reason is that user's comment, or else the operator's message.
+	// +optional
+	Reason string `json:"reason,omitempty"`
+	// revisionNumber is the number of the revision.
+	RevisionNumber int64 `json:"revisionNumber"`
+	// revisionHash identifies the revision's spec and configuration, also after a retry.
+	RevisionHash string `json:"revisionHash"`
+	// images lists the revision's images that the active revision did not have. Unset for a failed check or Job.
+	// +optional
+	Images []string `json:"images,omitempty"`
+	// fields has a short hash of each change to a ConfigMap or Secret. If the revision changed neither these nor an image, it has
+	// the other changes. Unset for a failed check or Job.
+	// +optional
+	Fields []string `json:"fields,omitempty"`
+
+	// repeated is true if the candidate has the same content, or one of these images or fields.
+	// +optional
+	Repeated bool `json:"repeated,omitempty"`
+	// repeatedImage is that image, as the candidate names it.
+	// +optional
+	RepeatedImage string `json:"repeatedImage,omitempty"`
+}
+
+// SetbackKind is what stopped a revision.
+type SetbackKind string
+
+// Values of SetbackKind.
+const (
+	SetbackRollback     SetbackKind = "Rollback"
+	SetbackVeto         SetbackKind = "Veto"
+	SetbackAuthorVeto   SetbackKind = "AuthorVeto"
+	SetbackCheckFailure SetbackKind = "CheckFailure"
+	SetbackJobFailure   SetbackKind = "JobFailure"
+)
+
+// IsVetoOf reports whether the setback is a user's veto of a revision.
+func (s Setback) IsVetoOf(user, revisionHash string) bool {
+	isVeto := s.Kind == SetbackVeto || s.Kind == SetbackAuthorVeto
+	return isVeto && s.By == user && s.RevisionHash == revisionHash
+}

@@ -1,0 +1,146 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package summary
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/countersign/countersign/api/v1alpha2"
+	"github.com/countersign/countersign/internal/revision/imageref"
+	"github.com/countersign/countersign/internal/text/wording"
+)
+
+// BadNews returns the warnings with which the candidate's summary begins: rejections, retried tests, content that was rolled back or
+// vetoed, and injected configuration. It needs only the status, and returns nil without a candidate.
+func BadNews(status *v1alpha2.ReleaseStatus) []string {
+	if status.Candidate == nil {
+		return nil
+	}
+	news := slices.Concat(describeRejections(status.Votes), describeRetries(status), describeRepeatedContent(status))
+	if len(status.InjectedConfig) > 0 {
+		news = append(news, DescribeInjectedConfig(status.InjectedConfig...))
+	}
+	return slices.Compact(news)
+}
+
+func describeRejections(votes []v1alpha2.VoteStatus) (sentences []string) {
+	for _, vote := range votes {
+		switch {
+		case vote.Rejects && vote.Counted:
+			sentences = append(sentences, "Vetoed by "+vote.User+quoteComment(vote.VetoReason))
+		case vote.Rejects:
+			sentences = append(sentences, "Rejected by "+vote.User+", who has no veto"+quoteComment(vote.VetoReason))
+		}
+	}
+	return sentences
+}
+
+// describeRetries also names a test that has not run again, because pre-promotion Jobs, and often checks, run after the approval.
+func describeRetries(status *v1alpha2.ReleaseStatus) (sentences []string) {
+	candidate := status.Candidate
+	if candidate.Halted != nil { // The halt's message describes the failure.
+		return nil
+	}
+	for _, setback := range status.Setbacks {
+		hasPassed := func(check v1alpha2.CheckStatus) bool {
+			return check.Name == setback.By && isPassedCheckOf(candidate, check)
+		}
+		switch {
+		case !setback.Repeated:
+		case setback.Kind == v1alpha2.SetbackJobFailure:
+			sentences = append(sentences, "Is a retry after pre-promotion Job "+setback.By+" failed")
+		case setback.Kind == v1alpha2.SetbackCheckFailure && slices.ContainsFunc(status.Checks, hasPassed):
+			sentences = append(sentences, "Passed check "+setback.By+" only on a retry, after it had failed"+quoteComment(setback.Reason))
+		case setback.Kind == v1alpha2.SetbackCheckFailure:
+			sentences = append(sentences, "Is a retry after check "+setback.By+" failed"+quoteComment(setback.Reason))
+		}
+	}
+	for _, check := range status.Checks {
+		if isPassedCheckOf(candidate, check) && check.Job != nil && check.Failures > 0 {
+			sentences = append(sentences, "Passed check "+check.Name+" only after "+wording.Plural(int(check.Failures), "failed run"))
+		}
+	}
+	for _, step := range status.PrePromotionJobs {
+		if step.Digest == candidate.Digest && step.Job.Run > 1 {
+			sentences = append(sentences,
+				fmt.Sprintf("Needed %d runs of pre-promotion Job %s, because its Pod was deleted or evicted", step.Job.Run, step.Name))
+		}
+	}
+	return sentences
+}
+
+func isPassedCheckOf(candidate *v1alpha2.CandidateStatus, check v1alpha2.CheckStatus) bool {
+	return check.Digest == candidate.Digest && check.Stage == v1alpha2.StagePrePromotion && check.State == v1alpha2.CheckPassed
+}
+
+func describeRepeatedContent(status *v1alpha2.ReleaseStatus) (sentences []string) {
+	for _, setback := range status.Setbacks {
+		isOfTest := setback.Kind == v1alpha2.SetbackCheckFailure || setback.Kind == v1alpha2.SetbackJobFailure
+		isListedAsRejection := slices.ContainsFunc(status.Votes, func(vote v1alpha2.VoteStatus) bool {
+			return vote.Rejects && setback.IsVetoOf(vote.User, status.Candidate.RevisionHash)
+		})
+		switch {
+		case !setback.Repeated || isOfTest || isListedAsRejection:
+		case setback.RepeatedImage != "":
+			sentences = append(sentences, describeImageOf(setback, setback.RepeatedImage))
+		default:
+			sentences = append(sentences, "Repeats a configuration change that "+describeStop(setback))
+		}
+	}
+	return sentences
+}
+
+// DescribeStoppedImage warns if one of some images was rolled back or vetoed since the last successful release, for example
+// "Has image shop:v2, which mallory rolled back: “v2 charges twice”". Otherwise it returns an empty string. It skips a tag that the
+// active revision also has, such as latest, because only a digest would tell the two images apart.
+func DescribeStoppedImage(status *v1alpha2.ReleaseStatus, images []string) string {
+	active := cmp.Or(status.Active, &v1alpha2.ActiveStatus{})
+	for _, setback := range status.Setbacks {
+		for _, image := range images {
+			if imageref.Contains(setback.Images, image) && !imageref.Contains(active.Images, image) {
+				return describeImageOf(setback, image)
+			}
+		}
+	}
+	return ""
+}
+
+func describeImageOf(setback v1alpha2.Setback, image string) string {
+	name, digest, hasDigest := strings.Cut(image, "@")
+	if hasDigest && imageref.Parse(image).Tag == "" {
+		name += "@" + wording.ShortDigest(digest)
+	}
+	return "Has image " + name + ", which " + describeStop(setback)
+}
+
+// describeStop completes the words "an image that".
+func describeStop(setback v1alpha2.Setback) string {
+	switch {
+	case setback.Kind != v1alpha2.SetbackRollback:
+		return setback.By + " vetoed" + quoteComment(setback.Reason)
+	case setback.By != "":
+		return setback.By + " rolled back" + quoteComment(setback.Reason)
+	}
+	return "was rolled back. " + setback.Reason
+}
+
+func quoteComment(comment string) string {
+	if comment == "" {
+		return ""
+	}
+	return ": " + Quote(comment)
+}
+
+// DescribeInjectedConfig warns of entries of status.injectedConfig.
+func DescribeInjectedConfig(objects ...v1alpha2.ConfigRef) string {
+	var names []string
+	for _, object := range objects {
+		names = append(names, string(object.Kind)+" "+object.Name)
+	}
+	return "The approval does not cover " + strings.Join(names, ", ") +
+		", which an admission webhook injects into the Pods. Changes take effect without an approval"
+}
