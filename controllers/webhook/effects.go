@@ -18,6 +18,7 @@ import (
 	"github.com/countersign/countersign/internal/approval"
 	"github.com/countersign/countersign/internal/revision/configcopy"
 	"github.com/countersign/countersign/internal/revision/digest"
+	"github.com/countersign/countersign/internal/revision/imageref"
 	"github.com/countersign/countersign/internal/revision/resolved"
 	"github.com/countersign/countersign/internal/server/paging"
 	"github.com/countersign/countersign/internal/summary"
@@ -33,7 +34,8 @@ import (
 type contentTest func(*v1alpha2.RevisionStatus) bool
 
 // warnIfNotServing returns the warning for a write to one object of a Release, or nil if the active revision has that content.
-func warnIfNotServing(rel *v1alpha2.Release, policies []approval.Policy, isIn contentTest) []string {
+// images are those of the object.
+func warnIfNotServing(rel *v1alpha2.Release, policies []approval.Policy, isIn contentTest, images ...string) []string {
 	status := &rel.Status
 	active := status.Active
 	if active != nil && isIn(&active.RevisionStatus) {
@@ -55,7 +57,11 @@ func warnIfNotServing(rel *v1alpha2.Release, policies []approval.Policy, isIn co
 				serves, versions.Previous, describeRestoredConfig(active, target))}
 		}
 	}
-	return []string{"This change does not serve yet: " + serves + ". " + describeStart(rel, policies) + details}
+	warning := "This change does not serve yet: " + serves + ". " + describeStart(rel, policies) + details
+	if setback := summary.DescribeStoppedImage(status, images); setback != "" {
+		return []string{setback, warning}
+	}
+	return []string{warning}
 }
 
 // describeStoppedRevision returns, for example, "v2, which was rolled back". It is empty if no such revision has the content.
@@ -128,7 +134,7 @@ func (w *Webhook) warnIfSpecIsNotServing(ctx context.Context, r *request) error 
 	rel := *r.new
 	rel.Status = ptr.Deref(r.old, v1alpha2.Release{}).Status
 	hasSpec := func(revision *v1alpha2.RevisionStatus) bool { return revision.SpecHash == specHash }
-	warnings := warnIfNotServing(&rel, policies, hasSpec)
+	warnings := warnIfNotServing(&rel, policies, hasSpec, imageref.All(inlineSpec(r.new), nil)...)
 	if len(r.missing) > 0 { // The same apply often creates them next, so they get no line of their own.
 		sentence := fmt.Sprintf("Release %s waits until you create %s", rel.Name, wording.Few(r.missing, 4))
 		warnings = []string{strings.Join(append([]string{sentence}, warnings...), ". ")}
@@ -160,9 +166,10 @@ func (w *ConfigWebhook) warnIfDataIsNotServing(ctx context.Context, req admissio
 		return nil
 	}
 	dataHash, _ := configcopy.NewHasher(key).Of(sent) // an empty hash matches no revision
+	ref := v1alpha2.ConfigRef{Kind: v1alpha2.ConfigKind(req.Kind.Kind), Name: req.Name}
 	isThisObject := func(c v1alpha2.ConfigCopy) bool {
 		mayBeRotation := c.Rotates && (!byPerson || !dataChanged)
-		return string(c.Kind) == req.Kind.Kind && c.Name == req.Name && !mayBeRotation
+		return c.Original() == ref && !mayBeRotation
 	}
 	hasData := func(revision *v1alpha2.RevisionStatus) bool {
 		return slices.ContainsFunc(revision.Config, func(c v1alpha2.ConfigCopy) bool { return isThisObject(c) && c.Hash == dataHash })
@@ -178,6 +185,9 @@ func (w *ConfigWebhook) warnIfDataIsNotServing(ctx context.Context, req admissio
 	for rel, err := range firstReleasesIn(ctx, w.live, req.Namespace, paging.AnyVersion()) {
 		if err != nil {
 			break // a list that has failed or is incomplete costs only a warning
+		}
+		if dataChanged && slices.Contains(rel.Status.InjectedConfig, ref) {
+			warnings = append(warnings, "Release "+rel.Name+": "+summary.DescribeInjectedConfig(ref))
 		}
 		active := ptr.Deref(rel.Status.Active, v1alpha2.ActiveStatus{})
 		candidate := ptr.Deref(rel.Status.Candidate, v1alpha2.CandidateStatus{})

@@ -88,13 +88,15 @@ func (w *DeploymentWebhook) warnOfSource(
 		spec.Checks = nil
 		return spec
 	}
-	warnings := templateWarnings(rel, rel, resolveWith(stored), resolveWith(sent), policies)
+	before := resolveWith(stored)
+	after := resolveWith(sent)
+	warnings := templateWarnings(rel, rel, before, after, policies)
 	warnings = append(warnings, ambiguousStepWarnings(rel, sent)...)
 	warnings = append(warnings, returningClaimWarnings(rel, sent)...)
-	warnings = append(warnings, keptObjectWarnings(rel, resolveWith(stored), resolveWith(sent))...)
+	warnings = append(warnings, keptObjectWarnings(rel, before, after)...)
 
 	ref := v1alpha2.ConfigRef{Kind: cmp.Or(v1alpha2.ConfigKind(req.Kind.Kind), v1alpha2.Deployment), Name: req.Name}
-	return append(warnings, warnIfNotServing(rel, policies, hasSource(sent, ref))...), nil
+	return append(warnings, warnIfNotServing(rel, policies, hasSource(sent, ref), imageref.All(after, nil)...)...), nil
 }
 
 // templateWarnings returns the warnings about a spec. old and before are the Release and its spec before the request, and old can

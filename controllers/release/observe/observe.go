@@ -139,6 +139,7 @@ func (o *Observer) Read(ctx context.Context, rel *v1alpha2.Release, results []ch
 	o.findPrunedServices(ctx, &w)
 	o.findDroppedServices(ctx, &w)
 	o.findWorkloadsOfApplication(&w)
+	o.findInjectedConfig(ctx, &w)
 	return w, nil
 }
 
