@@ -140,13 +140,20 @@ type CodeReviews struct {
 	// change is the first change with that problem. Unset if the problem is not about a commit.
 	// +optional
 	Change *Change `json:"change,omitempty"`
-	// changes has the reviews that count. Changes with the same reviewers share an entry.
+	// changes has the reviews that count. Changes with the same reviewers and requirements share an entry.
 	// +optional
 	Changes []ReviewedChange `json:"changes,omitempty"`
+	// unlistedAuthor is the first commit author that is neither in spec.people of a policy nor a trusted bot, such as
+	// a coding agent. Each change by such an author needs one more reviewer or approver. Unset if there is none.
+	// +optional
+	UnlistedAuthor string `json:"unlistedAuthor,omitempty"`
 }
 
 // ReviewedChange has the code reviews that count for one change.
 type ReviewedChange struct {
 	// reviewers maps the account of each reviewer to the rules for which the review counts.
 	Reviewers map[string][]string `json:"reviewers"`
+	// authorsListed is true if each author is in spec.people of a policy, or is a trusted bot.
+	// +optional
+	AuthorsListed bool `json:"authorsListed,omitempty"`
 }

@@ -267,8 +267,12 @@ func ShortSubject(subject string) string {
 
 // attestationNotes explains why the attestations make a quorum harder to reach.
 func (b *ballot) attestationNotes() (notes string) {
-	if r := b.subject.CodeReviews; r != nil && r.Problem != "" {
-		notes = "; " + NotStandard(r)
+	reviews := cmp.Or(b.subject.CodeReviews, &v1alpha2.CodeReviews{})
+	if reviews.Problem != "" {
+		notes = "; " + NotStandard(reviews)
+	}
+	if reviews.UnlistedAuthor != "" {
+		notes += "; " + DescribeUnlistedAuthor(reviews.UnlistedAuthor)
 	}
 	if why := cmp.Or(b.subject.describeUnknownContributor(), b.subject.describeUncutAttestation()); why != "" {
 		notes += "; " + why

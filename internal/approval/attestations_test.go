@@ -98,7 +98,7 @@ func TestCodeReviewsDoNotCountWithAnUnknownAuthor(t *testing.T) {
 		p.Rules[0].CodeReviews = &v1alpha2.CodeReviewers{Accounts: []string{"github:carol#3"}, AllowUnlistedReviewers: true}
 	})
 	subject := writtenBy(v1alpha2.Provenance{})
-	subject.CodeReviews = approval.CountReviews(policies, []v1alpha2.Change{{Reviewers: []string{"github:carol#3"}}}, nil)
+	subject.CodeReviews = approval.CountReviews(policies, []v1alpha2.Change{{Reviewers: []string{"github:carol#3"}}}, nil, nil)
 	if got := approval.Evaluate(policies, subject, nil, noon()).Filled; got != 1 {
 		t.Fatalf("with known authors, the review fills %d seats, want 1", got)
 	}

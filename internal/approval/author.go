@@ -68,14 +68,17 @@ func (s Subject) explainRefusal(refusal Explanation) string {
 }
 
 // requireExtraApproval handles changes by an unknown author. Any voter could be that author, so
-// each policy gets one more seat, which the people of all its rules can fill.
+// each policy gets one more seat, which the people of all its rules can fill. A policy that accepts
+// code reviews also gets that seat for an unlisted commit author.
 //
 //guard:i6
-func (e *electorate) requireExtraApproval() {
-	if e.unknownAuthor == "" {
-		return
-	}
-	for i := range e.policies {
+func (e *electorate) requireExtraApproval(reviews *v1alpha2.CodeReviews) {
+	hasUnlistedAuthor := reviews != nil && reviews.UnlistedAuthor != ""
+	for i, policy := range e.policies {
+		distrustsAuthor := hasUnlistedAuthor && policy.AcceptsReviews()
+		if e.unknownAuthor == "" && !distrustsAuthor {
+			continue
+		}
 		extra := seatGroup{
 			policyIndex: i,
 			seats:       1,

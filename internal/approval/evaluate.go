@@ -41,7 +41,8 @@ type ballot struct {
 //     authors are known.
 //   - Each seat of each policy is filled by a different person. A maximum
 //     matching over all policies assigns the seats.
-//   - If an author is unknown, each policy has one more seat.
+//   - If an author is unknown, each policy has one more seat. A policy that
+//     accepts code reviews also has it for each change by an unlisted author.
 //   - Each approver is a person, not a program. They match the rule, and no
 //     account of theirs is an author or rejects the candidate.
 //   - Each approval has a valid receipt for this digest and has not expired.

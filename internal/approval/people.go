@@ -190,7 +190,7 @@ func newElectorate(policies []Policy, subject Subject) electorate {
 	for i := range e.policies {
 		e.seatGroups = append(e.seatGroups, seatGroupsOf(i, e.policies[i])...)
 	}
-	e.requireExtraApproval()
+	e.requireExtraApproval(subject.CodeReviews)
 	return e
 }
 

@@ -4,6 +4,7 @@
 package approval
 
 import (
+	"cmp"
 	"slices"
 	"time"
 )
@@ -59,18 +60,20 @@ func (b *ballot) fillSeats(now time.Time) *seating {
 		return b.assignSeats(now, b.approvals)
 	}
 	var perChange []*seating
-	for _, reviews := range b.reviewsByChange {
-		perChange = append(perChange, b.assignSeatsForChange(now, reviews))
+	for i, reviews := range b.reviewsByChange {
+		perChange = append(perChange, b.forChange(i).assignSeatsForChange(now, reviews))
 	}
-	worst := slices.MinFunc(perChange, byFilledSeats)
+	worst := slices.MinFunc(perChange, byProgress)
 	worst.perChange = perChange
 	return worst
 }
 
-func byFilledSeats(a, b *seating) int {
-	filledInA, _ := a.countSeats()
-	filledInB, _ := b.countSeats()
-	return filledInA - filledInB
+// byProgress puts the seating with more free seats first, and then the one with fewer seats. So the Total of a
+// complete verdict is a number that each change reaches, which the verification of its AuditRecord relies on.
+func byProgress(a, b *seating) int {
+	filledInA, totalInA := a.countSeats()
+	filledInB, totalInB := b.countSeats()
+	return cmp.Or(cmp.Compare(totalInB-filledInB, totalInA-filledInA), cmp.Compare(totalInA, totalInB))
 }
 
 // assignSeats assigns as many seats as possible. A voter who matches several rules gets the seat that

@@ -93,7 +93,7 @@ func NotStandard(r *v1alpha2.CodeReviews) string {
 }
 
 // CountReviews returns the rules for which each of the changes has enough code reviews. teams has the members of each
-// team. If a change lacks reviews, Problem completes a sentence about that Change.
+// team, and bots has the trusted bots. If a change lacks reviews, Problem completes a sentence about that Change.
 //
 // A review counts for a rule if the rule names the reviewer's ID or team, and the reviewer wrote nothing of that change.
 // A team can contain bots, so by default spec.people also has to list that ID.
@@ -103,21 +103,23 @@ func NotStandard(r *v1alpha2.CodeReviews) string {
 // have reviewed commit 9f2c, but only Bob has reviewed 41d0. Rules is then [prod/qa], and Change is 41d0. So security needs a vote.
 //
 //guard:i6
-func CountReviews(policies []Policy, changes []v1alpha2.Change, teams map[string][]string) *v1alpha2.CodeReviews {
+func CountReviews(policies []Policy, changes []v1alpha2.Change, teams map[string][]string, bots []string) *v1alpha2.CodeReviews {
 	e := newElectorate(policies, Subject{})
 	result := &v1alpha2.CodeReviews{}
 
-	// Changes with the same reviewers share one entry of result.Changes.
+	// Changes with the same reviewers and requirements share one entry of result.Changes.
 	var firstChanges []*v1alpha2.Change // for each entry of result.Changes
 	for i := range changes {
 		c := &changes[i]
 		if slices.Contains(c.Authors, attestation.UnknownAuthor) {
 			return &v1alpha2.CodeReviews{Change: c, Problem: "has an unknown author" + reasonSuffix(c.Note)}
 		}
-		reviewers := e.reviewersOf(c, teams)
-		hasSameReviewers := func(r v1alpha2.ReviewedChange) bool { return maps.EqualFunc(r.Reviewers, reviewers, slices.Equal) }
-		if !slices.ContainsFunc(result.Changes, hasSameReviewers) {
-			result.Changes = append(result.Changes, v1alpha2.ReviewedChange{Reviewers: reviewers})
+		reviewed := v1alpha2.ReviewedChange{Reviewers: e.reviewersOf(c, teams), AuthorsListed: e.persons.findUnlistedAuthor(c, bots) == ""}
+		isSame := func(other v1alpha2.ReviewedChange) bool {
+			return other.AuthorsListed == reviewed.AuthorsListed && maps.EqualFunc(other.Reviewers, reviewed.Reviewers, slices.Equal)
+		}
+		if !slices.ContainsFunc(result.Changes, isSame) {
+			result.Changes = append(result.Changes, reviewed)
 			firstChanges = append(firstChanges, c)
 		}
 		if len(result.Changes) > maxReviewerGroups {
@@ -147,6 +149,48 @@ func CountReviews(policies []Policy, changes []v1alpha2.Change, teams map[string
 		result.Changes = nil
 	}
 	return result
+}
+
+// FirstUnlistedAuthor returns the first author of the changes that is neither in spec.people nor a trusted bot, or an empty string.
+// Such an account can be a coding agent, which writes what its reviewer asks for.
+//
+//guard:i6
+func FirstUnlistedAuthor(policies []Policy, changes []v1alpha2.Change, bots []string) string {
+	persons := indexPersons(policies)
+	for i := range changes {
+		if author := persons.findUnlistedAuthor(&changes[i], bots); author != "" {
+			return author
+		}
+	}
+	return ""
+}
+
+// findUnlistedAuthor is FirstUnlistedAuthor for one change. If the Git host has named accounts with their IDs, only these
+// matter. The email addresses in commits prove nothing, because authors can choose them freely.
+//
+//guard:i6
+func (p personIndex) findUnlistedAuthor(c *v1alpha2.Change, bots []string) string {
+	authors := slices.DeleteFunc(slices.Clone(c.Authors), func(author string) bool {
+		_, id := attestation.SplitAccount(author)
+		return id == ""
+	})
+	if len(authors) == 0 {
+		authors = c.Authors
+	}
+	for _, author := range authors {
+		spellings := accountSpellings(author)
+		isListed := len(p.idsBySpelling[spellings[len(spellings)-1]]) > 0 // by ID if there is one, because a login can change hands
+		if !isListed && author != attestation.UnknownAuthor && !attestation.IsIndependentBot(author, bots) {
+			return author
+		}
+	}
+	return ""
+}
+
+// DescribeUnlistedAuthor says why a change needs one more person, and how to avoid that.
+func DescribeUnlistedAuthor(account string) string {
+	return "the commit author " + account + " is neither a listed person nor a trusted bot, so its changes need one more " +
+		"reviewer or approver; if it is a person, ask the platform team to add the account to spec.people"
 }
 
 // firstChangeWithTooFewReviews returns the index of the first entry of r.Changes whose reviewers fill fewer seats
@@ -256,12 +300,13 @@ func (b *ballot) addReviews() {
 		var reviews []int
 		for _, account := range slices.Sorted(maps.Keys(change.Reviewers)) {
 			_, rejects := b.rejectionSlots[b.persons.personID(account)]
+			countsForRule := func(rule namedRule) bool {
+				label := rule.policyName + "/" + rule.Name
+				return rule.CodeReviews != nil && slices.Contains(r.Rules, label) && slices.Contains(change.Reviewers[account], label)
+			}
 			matches := make([]bool, len(b.seatGroups))
 			for i, group := range b.seatGroups {
-				rule := b.ruleLabel(group)
-				acceptsReviews := group.problem == "" && group.rule.CodeReviews != nil
-				countsForRule := slices.Contains(r.Rules, rule) && slices.Contains(change.Reviewers[account], rule)
-				matches[i] = !rejects && acceptsReviews && countsForRule
+				matches[i] = !rejects && group.problem == "" && slices.ContainsFunc(group.acceptedRules, countsForRule)
 			}
 			reviews = append(reviews, len(b.votes))
 			b.votes = append(b.votes, ExplainedVote{Vote: Vote{Decision: Approve, User: account}})
@@ -269,6 +314,20 @@ func (b *ballot) addReviews() {
 		}
 		b.reviewsByChange = append(b.reviewsByChange, reviews)
 	}
+}
+
+// forChange returns the ballot for one entry of reviewsByChange. Only a change with an unlisted author has the extra seats.
+//
+//guard:i6
+func (b *ballot) forChange(index int) *ballot {
+	if !b.subject.CodeReviews.Changes[index].AuthorsListed {
+		return b
+	}
+	// The extra seats come last, so the other seat groups keep their indexes.
+	isExtra := func(group seatGroup) bool { return group.rule.Name == RuleUnknownAuthor }
+	withoutExtra := *b
+	withoutExtra.seatGroups = slices.DeleteFunc(slices.Clone(b.seatGroups), isExtra)
+	return &withoutExtra
 }
 
 // assignSeatsForChange assigns the seats for one change, from its code reviews and from the votes.
@@ -292,7 +351,7 @@ func (b *ballot) assignSeatsForChange(now time.Time, reviews []int) *seating {
 		return !b.persons.hasGitID[b.persons.personID(b.votes[vote].User)]
 	})
 	withAllReviews := b.assignSeats(now, slices.Concat(reviews, votesWithGitID))
-	return slices.MaxFunc([]*seating{withAllReviews, withAllVotes}, byFilledSeats)
+	return slices.MaxFunc([]*seating{withAllReviews, withAllVotes}, byProgress)
 }
 
 // countedReviewers returns the accounts whose code review fills a seat.

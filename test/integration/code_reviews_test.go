@@ -47,16 +47,19 @@ func TestCodeReviews(t *testing.T) {
 		"rules": []fieldsOf{{
 			"name": "peer", "requiredApprovals": 1, "groups": []string{"qa", "security"}, "canVeto": true, "codeReviews": fieldsOf{"accounts": []string{reviewer}},
 		}},
-		"people": []fieldsOf{{"name": "alice", "users": []string{email("alice")}}, {"name": "bob", "users": []string{email("bob"), reviewer}}},
+		"people": []fieldsOf{
+			{"name": "alice", "users": []string{email("alice")}}, {"name": "bob", "users": []string{email("bob"), reviewer}},
+			{"name": "dev", "users": []string{email("dev")}},
+		},
 		"requirements": fieldsOf{"attestations": fieldsOf{
 			"manifests": true, "images": []string{"countersign.local/*"}, "publicKeys": []string{string(pem.EncodeToMemory(&pem.Block{Type: "PUBLIC KEY", Bytes: public}))},
 		}},
 	})
 	// Code and manifests share a repository, and Bob reviews each commit.
-	tag, irreversible := "v1", false
+	tag, author, irreversible := "v1", "dev", false
 	merge := func(t *testing.T) {
 		t.Helper()
-		r.commit("dev")
+		r.commit(author)
 		r.changes[0].Reviewers = []string{reviewer}
 		git := fmt.Sprintf(reviewedRelease, irreversible, tag, len(r.changes))
 		r.attest(t, git, r.Namespace, r.changes)
@@ -132,9 +135,17 @@ func TestCodeReviews(t *testing.T) {
 		}
 		promoted(t)
 	})
-	step("an irreversible revision needs votes", func(t *testing.T) {
+	step("the change of a coding agent needs an approver besides its reviewer", func(t *testing.T) {
+		author = "ai-coder"
+		merge(t)
+		r.Approve(t, "alice", waits(t, "the commit author "+email(author)+" is neither a listed person nor a trusted bot"))
+		if e := r.awaitRecord(t, promoted(t).Digest).Switch.Evidence; e.Required != 2 || len(e.Seats) != 1 || len(e.Reviewed) != 1 {
+			t.Errorf("the record requires %d people, and has the votes %v and reviews for %v", e.Required, e.Seats, e.Reviewed)
+		}
+	})
+	step("an irreversible revision needs votes, and one more for an agent", func(t *testing.T) {
 		irreversible = true
 		merge(t)
-		waits(t, "it is irreversible")
+		waits(t, "it is irreversible; the commit author "+email(author)+" is neither")
 	})
 }

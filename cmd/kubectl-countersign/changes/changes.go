@@ -77,9 +77,6 @@ var (
 	notATicket           = regexp.MustCompile(`^(CVE|ISO|RFC|SHA|UTF)-`)
 	// botAccount matches GitHub's apps, Gitea's Actions and deploy keys, and GitLab's access tokens and service accounts.
 	botAccount = regexp.MustCompile(`^(github|gitea):.*\[bot\](#|$)|^gitlab:((project|group)_[0-9]+_bot|service_account_)`)
-	// dependencyBots write what the configuration in the repository tells them. Renovate has an ID, because
-	// anybody can give an app that name on their own GitHub server.
-	dependencyBots = []string{"github:dependabot[bot]", "github:renovate[bot]#29139614"}
 )
 
 // Result is what Read has found.
@@ -246,7 +243,7 @@ func (o Options) acceptedReviewers(c *change) (accounts []string, note string) {
 	}
 	// A reviewer can make a bot write anything, unless it only updates dependencies, or the owner of the pipeline trusts it.
 	for _, account := range c.accounts {
-		if botAccount.MatchString(account) && !o.isIndependentBot(account) {
+		if botAccount.MatchString(account) && !attestation.IsIndependentBot(account, o.Bots) {
 			return nil, "the bot " + account + " wrote a part of it, and a reviewer could control that bot"
 		}
 	}
@@ -298,19 +295,11 @@ func (o Options) isTrustedBot(account string) bool {
 	return slices.ContainsFunc(o.Bots, func(bot string) bool { return attestation.NamesAccount(bot, account) })
 }
 
-// isIndependentBot reports whether a person can review what this account writes, although it is a bot.
-//
-//guard:i6
-func (o Options) isIndependentBot(account string) bool {
-	isDependencyBot := slices.ContainsFunc(dependencyBots, func(bot string) bool { return attestation.NamesAccount(bot, account) })
-	return isDependencyBot || o.isTrustedBot(account)
-}
-
 // isReviewedBotChange reports whether only independent bots wrote a change, and a person has approved it.
 //
 //guard:i6
 func (o Options) isReviewedBotChange(c *change) bool {
-	hasOtherAuthor := slices.ContainsFunc(c.accounts, func(account string) bool { return !o.isIndependentBot(account) })
+	hasOtherAuthor := slices.ContainsFunc(c.accounts, func(account string) bool { return !attestation.IsIndependentBot(account, o.Bots) })
 	onlyBotsWrote := len(c.accounts) > 0 && !hasOtherAuthor && !c.fromFork
 	return onlyBotsWrote && len(o.onlyPeople(c.reviewers)) > 0
 }

@@ -16,7 +16,7 @@ spec:
     canVeto: true
     codeReviews:
       teams: ["github:acme/developers"]
-  # Everybody who reviews or votes, with the ID of their Git account and the email addresses in their commits.
+  # Everybody who writes, reviews or votes, with the ID of their Git account and the email addresses in their commits.
   people:
   - {name: alice, users: [alice@example.com, "github:alice#583231"]}
   - {name: bob, users: [bob@example.com, "github:bob#1024025"]}

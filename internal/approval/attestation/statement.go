@@ -99,3 +99,15 @@ func NamesAccount(name, account string) bool {
 	}
 	return strings.EqualFold(name, login)
 }
+
+// dependencyBots write what the configuration in the repository tells them. Renovate has an ID, because
+// anybody can give an app that name on their own GitHub server.
+var dependencyBots = []string{"github:dependabot[bot]", "github:renovate[bot]#29139614"}
+
+// IsIndependentBot reports whether a person can review what a bot writes, because they cannot control it.
+// That holds for Dependabot, Renovate, and the trusted bots that attest --bot names.
+//
+//guard:i6
+func IsIndependentBot(account string, trustedBots []string) bool {
+	return slices.ContainsFunc(slices.Concat(dependencyBots, trustedBots), func(bot string) bool { return NamesAccount(bot, account) })
+}

@@ -40,11 +40,24 @@ func Reviews(policies []approval.Policy, c Candidate, read Attestations) *v1alph
 	trusted := approval.TrustedForReviews(policies)
 	traced := Trace([]approval.Policy{trusted}, c.Subjects, read, c.Active)
 	recorded := Trace(policies, c.Subjects, read, c.Active) // the AuditRecord has the attestations of all policies
-	if problem := cmp.Or(c.describeGap(trusted, traced, read), c.describeGap(trusted, recorded, read)); problem != "" {
-		return &v1alpha2.CodeReviews{Problem: shortLine(problem, 1024)}
-	}
 
-	changes, anyNewerThanRollback := c.changesToReview(trusted, traced)
+	reviews := &v1alpha2.CodeReviews{Problem: cmp.Or(c.describeGap(trusted, traced, read), c.describeGap(trusted, recorded, read))}
+	if reviews.Problem == "" {
+		reviews = c.countReviews(policies, traced, recorded.bots())
+	}
+	reviews.Problem = shortLine(reviews.Problem, 1024)
+
+	// This also applies if no review counts. Otherwise, a developer could skip the review of an agent's change, and approve it alone.
+	changes, _ := c.changesToReview(trusted, recorded)
+	reviews.UnlistedAuthor = shortLine(approval.FirstUnlistedAuthor(policies, changes, recorded.bots()), 253)
+	return reviews
+}
+
+// countReviews counts the reviews of a complete list of changes.
+//
+//guard:i6
+func (c Candidate) countReviews(policies []approval.Policy, traced Result, bots []string) *v1alpha2.CodeReviews {
+	changes, anyNewerThanRollback := c.changesToReview(approval.TrustedForReviews(policies), traced)
 	switch {
 	case len(changes) == 0:
 		return &v1alpha2.CodeReviews{Problem: "the attestations list no change that people could have reviewed"}
@@ -58,23 +71,29 @@ func Reviews(policies []approval.Policy, c Candidate, read Attestations) *v1alph
 			teams[team] = append(teams[team], members...)
 		}
 	}
-	reviews := approval.CountReviews(policies, withoutReviewsOfBots(changes, recorded), teams)
+	reviews := approval.CountReviews(policies, withoutReviewsOfBots(changes, bots), teams, bots)
 	if reviews.Change != nil {
 		reviews.Change = new(shortenChange(*reviews.Change))
-		reviews.Problem = shortLine(fmt.Sprintf("commit %.12s %q %s", reviews.Change.Commit, reviews.Change.Title, reviews.Problem), 1024)
+		reviews.Problem = fmt.Sprintf("commit %.12s %q %s", reviews.Change.Commit, reviews.Change.Title, reviews.Problem)
 	}
 	return reviews
 }
 
-// The pipeline of the manifests may know that an account is a bot, while the pipeline of an image takes it for a person.
-// withoutReviewsOfBots returns the changes without the reviewers that any attestation of the revision calls a bot.
+// bots returns the accounts that any attestation calls a bot. The pipeline of the manifests may know that an account is
+// a bot, while the pipeline of an image takes it for a person.
 //
 //guard:i6
-func withoutReviewsOfBots(changes []v1alpha2.Change, r Result) []v1alpha2.Change {
-	var bots []string
+func (r Result) bots() (bots []string) {
 	for _, found := range r.Used {
 		bots = append(bots, found.Statement.Predicate.Bots...)
 	}
+	return bots
+}
+
+// withoutReviewsOfBots returns the changes without the reviewers that are bots.
+//
+//guard:i6
+func withoutReviewsOfBots(changes []v1alpha2.Change, bots []string) []v1alpha2.Change {
 	isBot := func(account string) bool {
 		return slices.ContainsFunc(bots, func(bot string) bool { return attestation.NamesAccount(bot, account) })
 	}

@@ -23,7 +23,7 @@ var acceptsReviews = func() []approval.Policy {
 	p := policy("k", "")
 	p.ValidFor, p.Attestations.Manifests = time.Hour, true
 	p.Rules = []approval.Rule{{Name: "peer", RequiredApprovals: 1, Groups: []string{"dev"}, CodeReviews: &v1alpha2.CodeReviewers{Accounts: []string{reviewer}}}}
-	p.Persons = []approval.Person{{Name: "alice", Users: []string{reviewer}}}
+	p.Persons = []approval.Person{{Name: "alice", Users: []string{reviewer}}, {Name: "dana", Users: []string{"github:dana#4"}}}
 	return []approval.Policy{p}
 }()
 
@@ -117,6 +117,35 @@ func TestWhatIsAStandardChange(t *testing.T) {
 				t.Errorf("the reviews meet %v: %s", got.Rules, got.Problem)
 			}
 		})
+	}
+}
+
+func TestWhichAuthorIsUnlisted(t *testing.T) {
+	const agent = "github:ai-coder#8"
+	byAgent := func(s *attestation.Statement) { s.Predicate.Changes[0].Authors = []string{agent} }
+	for name, c := range map[string]struct {
+		code, config string
+		change       func(*release)
+		want         string
+	}{
+		"a listed person":          {"b+ a", "n+ m", func(*release) {}, ""},
+		"an agent writes code":     {"b+ a", "n* m", func(r *release) { byAgent(r.code) }, agent},
+		"an agent edits manifests": {"b+ a", "n+ m", func(r *release) { byAgent(r.config) }, agent},
+		"without a review":         {"b a", "n* m", func(r *release) { byAgent(r.code) }, agent},
+		"with a gap":               {"b+ a", "n* m", func(r *release) { byAgent(r.code); r.Tags = []string{"proxy:1"} }, agent},
+		"its change is active":     {"b+ a", "n* m", func(r *release) { r.code.Predicate.Changes[1].Authors = []string{agent} }, ""},
+		"an image update":          {"b+ a", "n* m", func(r *release) { byAgent(r.config) }, ""},
+		"a vendor image update": {"b+ a", "n* m", func(r *release) {
+			byAgent(r.config)
+			r.config.Predicate.Changes[0].ImageUpdate.Images[0] = "example.com/proxy"
+		}, agent},
+		"a trusted bot": {"b+ a", "n* m", func(r *release) { byAgent(r.code); r.code.Predicate.Bots = []string{agent} }, ""},
+	} {
+		r := newRelease(c.code, c.config)
+		c.change(r)
+		if got := r.reviews().UnlistedAuthor; got != c.want {
+			t.Errorf("%s: the unlisted author is %q, want %q", name, got, c.want)
+		}
 	}
 }
 

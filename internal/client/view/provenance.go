@@ -165,6 +165,10 @@ func codeReviewParts(r *v1alpha2.CodeReviews) []Part {
 		part.Level = doubtful
 		part.Says = append(part.Says, "This is not a standard change, because "+strings.TrimSuffix(r.Problem, "."))
 	}
+	if r.UnlistedAuthor != "" {
+		part.Level = doubtful
+		part.Says = append(part.Says, "An author is unknown: "+approval.DescribeUnlistedAuthor(r.UnlistedAuthor))
+	}
 	if r.Change != nil {
 		part.Commits = []Commit{commitOf(*r.Change)}
 	}

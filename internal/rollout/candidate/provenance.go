@@ -47,28 +47,32 @@ func (c *State) judgeCodeReviews() *v1alpha2.CodeReviews {
 	if !slices.ContainsFunc(c.in.Policies, approval.Policy.AcceptsReviews) {
 		return nil
 	}
-	if problem := c.whyVotesAreRequired(); problem != "" {
-		return &v1alpha2.CodeReviews{Problem: problem}
+	if c.serving.Active == nil { // Its attestations lack an active commit, so it always needs the extra approval.
+		return &v1alpha2.CodeReviews{Problem: "it is the first promotion"}
 	}
-	active := c.serving.Active
-	reviews := c.in.CodeReviews(c.Status, active, c.RolledBack)
-	if len(reviews.Rules) == 0 {
-		return reviews
+	reviews := c.in.CodeReviews(c.Status, c.serving.Active, c.RolledBack)
+	problem := c.whyVotesAreRequired()
+	if problem == "" && len(reviews.Rules) > 0 {
+		problem = c.describeUnseenChange()
 	}
+	if problem != "" {
+		return &v1alpha2.CodeReviews{Problem: problem, UnlistedAuthor: reviews.UnlistedAuthor}
+	}
+	return reviews
+}
 
-	// The reviews meet some rules. But they count only if the reviewers have seen each change.
+// describeUnseenChange describes a change that the reviewers may not have seen, or is empty.
+//
+//guard:i6
+func (c *State) describeUnseenChange() string {
+	active := c.serving.Active
 	git := c.in.FromGit(active, approval.TrustedForReviews(c.in.Policies))
 	for _, changed := range c.in.ChangedConfig(active) {
 		if !git.Has(changed.Kind, changed.Name) {
-			problem := fmt.Sprintf("%s %s differs from the active revision, and no attested commit has that change",
-				changed.Kind, changed.Name)
-			return &v1alpha2.CodeReviews{Problem: problem}
+			return fmt.Sprintf("%s %s differs from the active revision, and no attested commit has that change", changed.Kind, changed.Name)
 		}
 	}
-	if unknown := approval.DescribeUnknownAuthor(c.in.ApprovalSubject(c.Status)); unknown != "" {
-		return &v1alpha2.CodeReviews{Problem: unknown}
-	}
-	return reviews
+	return approval.DescribeUnknownAuthor(c.in.ApprovalSubject(c.Status))
 }
 
 // whyVotesAreRequired says why no code review is enough for the candidate, or is empty.
@@ -78,8 +82,6 @@ func (c *State) whyVotesAreRequired() string {
 	rejectedHashes := slices.Collect(maps.Values(c.in.Release.Status.Rejected))
 	isOtherRevision := func(hash string) bool { return hash != c.Status.RevisionHash }
 	switch {
-	case c.serving.Active == nil:
-		return "it is the first promotion"
 	case c.in.Spec.Written.Irreversible:
 		return "it is irreversible"
 	case c.RolledBack != nil && c.RolledBack.RevisionHash == c.Status.RevisionHash:

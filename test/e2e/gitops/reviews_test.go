@@ -157,7 +157,7 @@ func newReviewedApp(t *testing.T) *reviewedApp {
 			Name: "colleague", RequiredApprovals: 1, Groups: []string{"qa", "security"},
 			CodeReviews: &v1alpha2.CodeReviewers{Teams: []string{"gitea:" + gitea.Team}},
 		}}
-		for _, name := range []string{"alice", "bob"} {
+		for _, name := range []string{"dana", "alice", "bob"} {
 			spec.People = append(spec.People, v1alpha2.Person{Name: name, Users: []string{name + "@example.com", a.host.Account(name)}})
 		}
 		spec.Requirements.Attestations = &v1alpha2.Attestations{

@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/countersign/countersign/api/v1alpha2"
 	"github.com/countersign/countersign/cmd/kubectl-countersign/changes"
@@ -346,6 +347,26 @@ var moves = []move{
 		},
 	},
 	{
+		name:   "a developer reviews and merges the pull request of a coding agent",
+		reason: "the commit author gitea:" + agent,
+		apply: func(r *Repository, _, reviewer, style string, files func() map[string]string) {
+			r.Open(agent, "Written on request", files()).Approve(reviewer).Merge(reviewer, style)
+		},
+	},
+	{
+		name:   "a coding agent names another developer as its co-author",
+		reason: "the commit author gitea:" + agent,
+		apply: func(r *Repository, author, reviewer, _ string, files func() map[string]string) {
+			r.Open(agent, "Paired\n\nCo-authored-by: A <"+author+"@example.com>", files()).Approve(reviewer).Merge(reviewer, "merge")
+		},
+	},
+	{
+		name: "two developers review the pull request of a coding agent",
+		apply: func(r *Repository, author, reviewer, style string, files func() map[string]string) {
+			r.Open(agent, "Written on request", files()).Approve(author).Approve(reviewer).Merge(reviewer, style)
+		},
+	},
+	{
 		name:   "a release bot commits the version",
 		reason: "without a pull request",
 		apply: func(r *Repository, _, _, _ string, files func() map[string]string) {
@@ -372,10 +393,11 @@ var moves = []move{
 	},
 }
 
-// Both bots have ordinary accounts in the team. The flag --bot names only the first one.
+// The bots and the coding agent have ordinary accounts in the team. The flag --bot names only the first one.
 const (
 	namedBot   = "renovate"
 	unnamedBot = "updater"
+	agent      = "ai-coder"
 )
 
 // fallBehind merges another reviewed pull request.
@@ -444,7 +466,7 @@ func TestOnlyReviewedHistoriesAreStandard(t *testing.T) {
 
 func testHistory(t *testing.T, seed uint64) {
 	people := []string{"dana", "alice", "bob"}
-	host := Start(t, t.TempDir(), append([]string{namedBot, unnamedBot}, people...)...)
+	host := Start(t, t.TempDir(), append([]string{namedBot, unnamedBot, agent}, people...)...)
 	host.createUser("guest")
 	r := host.Repository("config", map[string]string{"first": "text"})
 	listed := []v1alpha2.Person{{Name: Admin, Users: []string{"gitea:" + Admin + "#1"}}}
@@ -476,10 +498,10 @@ func testHistory(t *testing.T, seed uint64) {
 		for active := range i + 1 {
 			got := judge(listed, builds[active], builds[i+1])
 			unreviewed := slices.ContainsFunc(history[active:i+1], func(m move) bool { return m.reason != "" })
-			standard := len(got.Rules) > 0
-			lacksReason := active == i && !strings.Contains(got.Problem, m.reason)
+			standard := got.Outcome == approval.Approved
+			lacksReason := active == i && !strings.Contains(got.Message, m.reason)
 			if standard == unreviewed || lacksReason {
-				t.Errorf("from %q to %q with %s: standard is %t: %s", history[active].name, m.name, style, standard, got.Problem)
+				t.Errorf("from %q to %q with %s: standard is %t: %s", history[active].name, m.name, style, standard, got.Message)
 			}
 		}
 	}
@@ -520,7 +542,7 @@ func attest(t *testing.T, r *Repository) attestation.Predicate {
 }
 
 // judge asks the operator's rules about manifests of one build, while those of another one are active.
-func judge(people []v1alpha2.Person, active, candidate attestation.Predicate) *v1alpha2.CodeReviews {
+func judge(people []v1alpha2.Person, active, candidate attestation.Predicate) approval.Verdict {
 	const name = v1alpha2.ManifestsSubject
 	policy := approval.FromSpec("reviews", v1alpha2.ApprovalPolicySpec{
 		Rules: []v1alpha2.ApprovalRule{{
@@ -536,11 +558,15 @@ func judge(people []v1alpha2.Person, active, candidate attestation.Predicate) *v
 		Required: func(*v1alpha2.Attestations) bool { return true },
 		Matches:  func(*attestation.Statement) (bool, string) { return true, "" },
 	}
-	return provenance.Reviews([]approval.Policy{policy}, provenance.Candidate{
+	policies := []approval.Policy{policy}
+	reviews := provenance.Reviews(policies, provenance.Candidate{
 		Subjects: []provenance.Subject{subject},
 		Active: &v1alpha2.RevisionStatus{
 			Commits: map[string]string{name: active.Commit},
 			Origins: map[string]string{name: active.Origin()},
 		},
 	}, provenance.Attestations{Found: []provenance.Found{{Keys: []string{"key"}, Statement: &attestation.Statement{Predicate: candidate}}}})
+	attested := []v1alpha2.Provenance{{Subject: name, Commit: candidate.Commit}}
+	withoutVotes := approval.Subject{Digest: "any", AuthorsKnown: true, Provenance: attested, CodeReviews: reviews}
+	return approval.Evaluate(policies, withoutVotes, nil, time.Time{})
 }

@@ -190,6 +190,8 @@ func (r *release) judgeCandidate(t *testing.T) (candidate *v1alpha2.RevisionStat
 	reviews := provenance.Reviews(policies, provenance.Candidate{Subjects: subjects, Tags: images, Active: active}, read)
 	if len(reviews.Rules) == 0 {
 		needsVotes = errors.New(reviews.Problem)
+	} else if reviews.UnlistedAuthor != "" {
+		needsVotes = errors.New(approval.DescribeUnlistedAuthor(reviews.UnlistedAuthor))
 	}
 	return &v1alpha2.RevisionStatus{Images: images, Commits: traced.Commits, Origins: traced.Origins}, missing, needsVotes
 }
