@@ -40,11 +40,15 @@ func TestAuditReadsWithoutACluster(t *testing.T) {
 	}
 	compare(t, "audit.list.txt", table)
 	for args, want := range map[string]string{
-		"audit list DIR --from 2027-03-02 --to 2027-03-03 -o csv": "New versions: 1. Rollbacks: 1. Emergencies: 0",
-		"audit list DIR -n blog":                                  "New versions: 0.",
-		"audit list DIR --kind emergencies -o html":               "<h1>Emergency changes</h1>",
-		"audit show DIR shop/api 2":                               "Add invoices",
-		"audit show DIR 2":                                        "Policy production",
+		"audit list DIR --from 2027-03-02 --to 2027-03-03 -o csv":                      "New versions: 1. Rollbacks: 1. Emergencies: 0",
+		"audit list DIR -n sh* --kind emergencies":                                     "Emergencies: 1",
+		"audit list DIR --release api --kind emergencies":                              "Emergencies: 1",
+		"audit list DIR -n shop --from 2027-03-02T00:00:00Z --to 2027-03-02T00:00:01Z": "New versions: 0.",
+		"audit report DIR -n sh* --release shop/a*":                                    "Releases in sh* (Release shop/a*)",
+		"audit show DIR shop/api 2 -n sh*":                                             "Add invoices",
+		"audit list DIR --kind emergencies -o html":                                    "<h1>Emergency changes</h1>",
+		"audit show DIR shop/api 2":                                                    "Add invoices",
+		"audit show DIR 2":                                                             "Policy production",
 	} {
 		if out, err := offline(args); err != nil || !strings.Contains(out, want) {
 			t.Errorf("%s: got %v, want %q in:\n%s", args, err, want, out)
@@ -59,11 +63,31 @@ func TestAuditReadsWithoutACluster(t *testing.T) {
 		"audit list DIR -o yaml":                           "unknown output format",
 		"audit list testdata":                              "has no records",
 		"audit list missing":                               "no such file",
+		"audit show DIR shop/apx 2":                        "Its Releases: shop/api",
+		"audit show DIR shop/api 2 --from 2028-01-01":      "no event with epoch 2",
 		"audit show DIR api 2":                             "Usage:",
 		"audit show DIR shop/api 9":                        "no event with epoch 9",
 	} {
 		if _, err := offline(args); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: got %v, want %q", args, err, want)
+		}
+	}
+}
+
+func TestEachAuditCommandRejectsAnUnknownName(t *testing.T) {
+	for _, command := range []string{"list DIR", "list DIR -o json", "report DIR", "show DIR 2"} {
+		for flags, want := range map[string]string{
+			"-n blog":                  "no namespace that matches \"blog\"\nIts namespaces: shop",
+			"-n shop,team-*":           `no namespace that matches "team-*"`,
+			"-n [":                     `no namespace that matches "["`,
+			"--release web":            "no Release that matches \"web\"\nIts Releases: shop/api",
+			"--release api,blog/api":   `no Release that matches "blog/api"`,
+			"-n shop --release shop/x": "Its Releases in shop: shop/api",
+		} {
+			out, err := offline("audit " + command + " " + flags)
+			if out != "" || err == nil || !strings.Contains(err.Error(), want) {
+				t.Errorf("%s %s: got %v, want %q and no output:\n%s", command, flags, err, want, out)
+			}
 		}
 	}
 }

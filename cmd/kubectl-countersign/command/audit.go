@@ -25,11 +25,19 @@ import (
 // auditOptions are the flags that list, show and report share.
 type auditOptions struct {
 	archive.Trust
+	filter   archive.Filter
+	from, to string
 	format   string
 	keyFiles []string
 }
 
 func (o *auditOptions) addFlags(cmd *cobra.Command, formats ...string) *cobra.Command {
+	cmd.Flags().StringSliceVarP(&o.filter.Namespaces, "namespace", "n", nil,
+		"Namespaces or patterns, such as shop,team-*. The default is all namespaces")
+	cmd.Flags().StringSliceVar(&o.filter.Releases, "release", nil,
+		"Releases or patterns, such as api,shop/worker-*. The default is all Releases")
+	cmd.Flags().StringVar(&o.from, "from", "", "First day in UTC, as in 2027-01-01, or a time in RFC 3339")
+	cmd.Flags().StringVar(&o.to, "to", "", "Last day in UTC, or a time in RFC 3339")
 	cmd.Flags().StringVar(&o.Head, "head", "",
 		"Hash of a record from an independent source, as export prints it. "+
 			"Without it, the plugin cannot detect that somebody rewrote the whole archive")
@@ -37,7 +45,7 @@ func (o *auditOptions) addFlags(cmd *cobra.Command, formats ...string) *cobra.Co
 		"File with the public key of a pipeline, in PEM format, for the selected records. Repeatable. "+
 			"Defaults to the keys in the recorded policies")
 	cmd.Flags().StringVarP(&o.format, "output", "o", "", "Output format: "+strings.Join(formats, ", ")+". The default is a table")
-	cmd.PreRunE = func(*cobra.Command, []string) error {
+	cmd.PreRunE = func(*cobra.Command, []string) (err error) {
 		if o.format != "" && !slices.Contains(formats, o.format) {
 			return fmt.Errorf("unknown output format %q: use %s", o.format, strings.Join(formats, ", "))
 		}
@@ -49,7 +57,8 @@ func (o *auditOptions) addFlags(cmd *cobra.Command, formats ...string) *cobra.Co
 			}
 			o.AttestationKeys = append(o.AttestationKeys, key)
 		}
-		return nil
+		o.filter.From, o.filter.Before, err = parsePeriod(o.from, o.to)
+		return err
 	}
 	return cmd
 }
@@ -76,7 +85,7 @@ func (p *plugin) auditExportCommand() *cobra.Command {
 	var address string
 	cmd := &cobra.Command{
 		Use:   "export DIR",
-		Short: "Add the new records to an archive, verify it, and print its head",
+		Short: "Add the new records of all namespaces to an archive, verify it, and print its head",
 		Args:  requireOneDirectory,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			added, err := p.exportRecords(cmd.Context(), address, args[0])
@@ -117,20 +126,16 @@ func (p *plugin) exportRecords(ctx context.Context, address, dir string) (int64,
 
 func (p *plugin) auditListCommand() *cobra.Command {
 	var o auditOptions
-	var q archive.Query
-	var from, to string
+	var kind string
 	cmd := &cobra.Command{
 		Use:   "list DIR",
 		Short: "Verify an archive, and list its changes",
 		Args:  requireOneDirectory,
-		RunE: func(cmd *cobra.Command, args []string) (err error) {
-			if !slices.Contains(archive.Kinds, q.Kind) {
-				return fmt.Errorf("unknown kind %q: use %s", q.Kind, strings.Join(archive.Kinds, ", "))
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if !slices.Contains(archive.Kinds, kind) {
+				return fmt.Errorf("unknown kind %q: use %s", kind, strings.Join(archive.Kinds, ", "))
 			}
-			if q.From, q.Before, err = parsePeriod(from, to); err != nil {
-				return err
-			}
-			list, err := archive.NewList(cmd.Context(), os.DirFS(args[0]), o.Trust, q)
+			list, err := archive.NewList(cmd.Context(), os.DirFS(args[0]), o.Trust, archive.Query{Kind: kind, Filter: o.filter})
 			if err != nil {
 				return err
 			}
@@ -138,32 +143,19 @@ func (p *plugin) auditListCommand() *cobra.Command {
 			return errors.Join(list.Print(p.Out, p.ErrOut, o.format), list.Err())
 		},
 	}
-	cmd.Flags().StringVar(&q.Kind, "kind", "changes", "Records to list: "+strings.Join(archive.Kinds, ", "))
-	addPeriodFlags(cmd, &from, &to)
-	cmd.Flags().StringVarP(&q.Namespace, "namespace", "n", "", "List only the Releases of this namespace. The default is all namespaces")
+	cmd.Flags().StringVar(&kind, "kind", "changes", "Records to list: "+strings.Join(archive.Kinds, ", "))
 	return o.addFlags(cmd, archive.Formats...)
-}
-
-func addPeriodFlags(cmd *cobra.Command, from, to *string) {
-	cmd.Flags().StringVar(from, "from", "", "First day in UTC, as in 2027-01-01, or a time in RFC 3339")
-	cmd.Flags().StringVar(to, "to", "", "Last day in UTC, or a time in RFC 3339")
 }
 
 func (p *plugin) auditReportCommand() *cobra.Command {
 	var o auditOptions
-	var q delivery.Query
-	var from, to string
 	cmd := &cobra.Command{
 		Use:   "report DIR",
 		Short: "Verify an archive, and show what the approvals cost and what they catch",
 		Args:  requireOneDirectory,
-		RunE: func(cmd *cobra.Command, args []string) (err error) {
-			if q.From, q.Before, err = parsePeriod(from, to); err != nil {
-				return err
-			}
-			collector := delivery.NewCollector(q)
-			o.Selects = collector.Covers
-			verified, err := archive.Verify(cmd.Context(), os.DirFS(args[0]), o.Trust, collector.Add)
+		RunE: func(cmd *cobra.Command, args []string) error {
+			collector := delivery.NewCollector(o.filter)
+			verified, err := o.filter.Verify(cmd.Context(), os.DirFS(args[0]), o.Trust, collector.Add)
 			if err != nil {
 				return err
 			}
@@ -174,8 +166,6 @@ func (p *plugin) auditReportCommand() *cobra.Command {
 			return report.Print(p.Out, o.format)
 		},
 	}
-	addPeriodFlags(cmd, &from, &to)
-	cmd.Flags().StringSliceVarP(&q.Namespaces, "namespace", "n", nil, "Namespaces, such as shop,team-*. The default is all namespaces")
 	return o.addFlags(cmd, "json", "html")
 }
 
@@ -211,7 +201,7 @@ func (p *plugin) auditShowCommand() *cobra.Command {
 		Use:   "show DIR (NAMESPACE/NAME EPOCH | RECORD)",
 		Short: "Verify an archive, and show the evidence of one switch or record",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			var selector archive.Selector
+			selector := archive.Selector{Filter: o.filter}
 			switch {
 			case len(args) == 2:
 				selector.Record, _ = strconv.ParseInt(args[1], 10, 64) // 0 is refused below

@@ -31,10 +31,7 @@ var Kinds = []string{"changes", "emergencies", "control", "inventory", "all"}
 // Query selects the rows of a list.
 type Query struct {
 	Kind string
-	// From is the first moment, and Before is the first one that is too late. Zero means no limit.
-	From, Before time.Time
-	// Namespace hides the Releases of other namespaces. Records about the whole cluster stay.
-	Namespace string
+	Filter
 }
 
 func (q Query) documentTitle() string {
@@ -47,16 +44,9 @@ func (q Query) documentTitle() string {
 	}[q.Kind]
 	const layout = time.DateTime + " UTC"
 	return title +
-		withLabel(" in namespace", q.Namespace) +
+		withLabel(" in", q.Scope()) +
 		withLabel(" from", formatUTC(layout, q.From)) +
 		withLabel(" before", formatUTC(layout, q.Before))
-}
-
-func (q Query) coversRow(row records.Row) bool {
-	tooEarly := row.Time.Before(q.From)
-	tooLate := !q.Before.IsZero() && !row.Time.Before(q.Before)
-	inOtherNamespace := q.Namespace != "" && row.Namespace != "" && row.Namespace != q.Namespace
-	return !tooEarly && !tooLate && !inOtherNamespace
 }
 
 // List is a verified list. Its rows wait in a temporary file, so that it prints exactly the bytes that it verified.
@@ -79,10 +69,9 @@ func NewList(ctx context.Context, dir fs.FS, trust Trust, q Query) (*List, error
 	}
 	l := &List{query: q, rows: file, seenKeys: map[string]bool{}}
 	buffer := bufio.NewWriter(file)
-	trust.Selects = func(r *record.Record) bool { return q.coversRow(records.RowOf(r)) }
-	l.Verification, err = Verify(ctx, dir, trust, func(r *record.Record, row records.Row) error {
+	l.Verification, err = q.Verify(ctx, dir, trust, func(r *record.Record, row records.Row) error {
 		hasNewKey := l.rememberKeys(r)
-		if !q.coversRow(row) || q.omitsAsRedundant(r, row, hasNewKey) {
+		if !q.Covers(row) || q.omitsAsRedundant(r, row, hasNewKey) {
 			return nil
 		}
 		return json.NewEncoder(buffer).Encode(row)

@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	"github.com/countersign/countersign/api/v1alpha2"
+	"github.com/countersign/countersign/internal/approval/record"
 	"github.com/countersign/countersign/internal/client/records"
 )
 
@@ -37,7 +38,13 @@ func shown(t *testing.T, dir fs.FS, s Selector, format string) string {
 }
 
 func TestListsAnswerTheRequestsOfAnAuditor(t *testing.T) {
-	lines, _ := linked(story())
+	withBlog := story()
+	for _, r := range withBlog {
+		if r != nil && r.Inventory != nil {
+			r.Inventory.Others = append(r.Inventory.Others, record.Other{Namespace: "blog", Name: "Deployment/db"})
+		}
+	}
+	lines, _ := linked(withBlog)
 	all := records.Summary{Releases: 3, Emergencies: 1, Rollbacks: 1, Waited: 2, MedianWaitSeconds: 600, LongestWaitSeconds: 600}
 	for name, c := range map[string]struct {
 		query  Query
@@ -45,12 +52,12 @@ func TestListsAnswerTheRequestsOfAnAuditor(t *testing.T) {
 		totals records.Summary
 	}{
 		"changes":           {Query{Kind: "changes"}, []int64{firstAt, secondAt, rollbackAt, interruptedAt, emergencyAt, deletionAt}, all},
-		"emergencies":       {Query{Kind: "emergencies", Namespace: "shop"}, []int64{emergencyAt, reviewAt}, all},
+		"emergencies":       {Query{Kind: "emergencies", Filter: Filter{Namespaces: []string{"shop"}}}, []int64{emergencyAt, reviewAt}, all},
 		"control":           {Query{Kind: "control"}, []int64{keysAt, policyAt}, all},
 		"inventory":         {Query{Kind: "inventory"}, []int64{inventoryAt}, all},
-		"another namespace": {Query{Kind: "all", Namespace: "blog"}, []int64{keysAt, policyAt, inventoryAt}, records.Summary{}},
+		"another namespace": {Query{Kind: "all", Filter: Filter{Namespaces: []string{"blog"}}}, []int64{keysAt, policyAt, inventoryAt}, records.Summary{}},
 		"a period that ends before the review": {
-			Query{Kind: "changes", From: start.AddDate(0, 0, 2), Before: start.AddDate(0, 0, 5)},
+			Query{Kind: "changes", Filter: Filter{From: start.AddDate(0, 0, 2), Before: start.AddDate(0, 0, 5)}},
 			[]int64{rollbackAt, interruptedAt, emergencyAt}, records.Summary{Releases: 1, Emergencies: 1, Rollbacks: 1},
 		},
 	} {

@@ -44,12 +44,12 @@ func TestAPolicyRecordShowsWhatChanged(t *testing.T) {
 
 func TestAListSaysWhetherTheArchiveCoversThePeriod(t *testing.T) {
 	lines, _ := linked(story())
-	for q, exceeds := range map[Query]bool{
+	for q, exceeds := range map[*Filter]bool{
 		{}: false, {From: start, Before: start.AddDate(0, 0, 7)}: false,
 		{From: start.AddDate(0, 0, -1)}: true, {Before: start.AddDate(0, 0, 8)}: true, {From: start.AddDate(1, 0, 0)}: true, {Before: start.AddDate(-1, 0, 0)}: true,
 	} {
 		for _, format := range []string{"", "html"} {
-			out := listed(t, filed(lines), q, format)
+			out := listed(t, filed(lines), Query{Filter: *q}, format)
 			if has(t, out, "from 2027-03-01 09:00:00 to 2027-03-08 09:00:00 UTC"); strings.Contains(out, "Note: The period exceeds") != exceeds {
 				t.Errorf("%+v: want a note: %t, got:\n%s", q, exceeds, out)
 			}

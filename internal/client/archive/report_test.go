@@ -18,9 +18,9 @@ import (
 	"github.com/countersign/countersign/internal/client/delivery"
 )
 
-func report(t testing.TB, dir fs.FS, q delivery.Query, format string) (string, error) {
+func report(t testing.TB, dir fs.FS, q archive.Filter, format string) (string, error) {
 	collector := delivery.NewCollector(q)
-	verified, err := archive.Verify(t.Context(), dir, archive.Trust{}, collector.Add)
+	verified, err := q.Verify(t.Context(), dir, archive.Trust{}, collector.Add)
 	if err != nil {
 		return "", err
 	}
@@ -103,9 +103,9 @@ func inEvidence(change func(*record.Evidence)) func(*record.Record) {
 }
 
 func TestEachFigureOfTheReport(t *testing.T) {
-	inBank := delivery.Query{Namespaces: []string{"ba*"}}
+	inBank := archive.Filter{Namespaces: []string{"ba*"}}
 	for name, c := range map[string]struct {
-		query  delivery.Query
+		query  archive.Filter
 		change func(*record.Record)
 		format string
 		want   []string
@@ -121,10 +121,11 @@ func TestEachFigureOfTheReport(t *testing.T) {
 		// March has three releases of 60 minutes. One is rolled back after a day, and an emergency follows. One record is
 		// repeated, and one promotion is canceled.
 		"all namespaces": {want: []string{"2027-03 31 3 60 min 33% 24 h 0% 1", "All 66 7 60 min 29% 12 h 14% 1", "production/qa 3 2 10 min 10 min missing"}},
+		"one Release":    {query: archive.Filter{Releases: []string{"pay"}}, want: []string{"2027-03 31 0 missing", "2027-05 5 4 52 min"}},
 		"a rollback after the period": {
-			query: delivery.Query{From: may(2, 0), Before: may(2, 191)}, want: []string{"All 1 1 3.2 h 100% 8 min 0% 0", "bank/security 1 1 2 h 2 h 0"},
+			query: archive.Filter{From: may(2, 0), Before: may(2, 191)}, want: []string{"All 1 1 3.2 h 100% 8 min 0% 0", "bank/security 1 1 2 h 2 h 0"},
 		},
-		"a period beyond the archive": {query: delivery.Query{Before: may(90, 0)}, want: []string{"to 2027-05-05", "A part of the period is missing"}},
+		"a period beyond the archive": {query: archive.Filter{Before: may(90, 0)}, want: []string{"to 2027-05-05", "A part of the period is missing"}},
 		"vetoes of an earlier operator": {query: inBank, change: func(r *record.Record) {
 			if r.Details != nil {
 				r.Details.Rule = ""
@@ -139,7 +140,7 @@ func TestEachFigureOfTheReport(t *testing.T) {
 		}), want: []string{"The split of the lead time lacks 2 releases"}},
 		"JSON":                  {query: inBank, format: "json", want: []string{`"medianLeadSeconds": 3120`, `"vetoes": null`, `"failureRate": null`}},
 		"HTML":                  {query: inBank, format: "html", want: []string{"<td>52 min</td>", `<img src="data:image/svg`}},
-		"HTML without releases": {query: delivery.Query{From: may(-9, 0), Before: may(-8, 0)}, format: "html", want: []string{"missing"}},
+		"HTML without releases": {query: archive.Filter{From: may(-9, 0), Before: may(-8, 0)}, format: "html", want: []string{"missing"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			got, err := report(t, archive.Of(bank(c.change)), c.query, c.format)
@@ -157,12 +158,13 @@ func TestEachFigureOfTheReport(t *testing.T) {
 
 func TestNoReport(t *testing.T) {
 	for want, c := range map[string]struct {
-		query  delivery.Query
+		query  archive.Filter
 		change func(*record.Record)
 	}{
-		"is damaged":          {change: inEvidence(func(e *record.Evidence) { e.Seats[0].Time = e.GateTime })},
-		`in namespace "bnak"`: {query: delivery.Query{Namespaces: []string{"shop", "bnak"}}},
-		"outside the archive": {query: delivery.Query{From: may(9, 0)}},
+		"is damaged":                       {change: inEvidence(func(e *record.Evidence) { e.Seats[0].Time = e.GateTime })},
+		`no namespace that matches "bnak"`: {query: archive.Filter{Namespaces: []string{"shop", "bnak"}}},
+		`matches "api" in bank`:            {query: archive.Filter{Namespaces: []string{"bank"}, Releases: []string{"api"}}},
+		"outside the archive":              {query: archive.Filter{From: may(9, 0)}},
 	} {
 		if got, err := report(t, archive.Of(bank(c.change)), c.query, ""); got != "" || err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %q and %v, want the error %q", got, err, want)
@@ -187,7 +189,7 @@ func BenchmarkReport(b *testing.B) {
 		}
 		list.Close()
 		listed := time.Now()
-		if _, err := report(b, dir, delivery.Query{}, "html"); err != nil {
+		if _, err := report(b, dir, archive.Filter{}, "html"); err != nil {
 			b.Fatal(err)
 		}
 		b.ReportMetric(float64(time.Since(listed))/float64(listed.Sub(began)), "report/list")

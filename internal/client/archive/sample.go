@@ -30,6 +30,8 @@ type Selector struct {
 	Record  int64
 	Release string
 	Epoch   int64
+	// Filter narrows the selection. For example, a period tells a Release from an earlier one with the same name and epoch.
+	Filter Filter
 }
 
 // String names the selected records.
@@ -43,10 +45,12 @@ func (s Selector) String() string {
 // selectsRecord reports whether a record belongs to the sample. earlier are the rows of the sample so far.
 func (s Selector) selectsRecord(r *record.Record, earlier []records.Row) bool {
 	switch {
+	case r.Review != nil && s.Record == 0:
+		return slices.ContainsFunc(earlier, func(row records.Row) bool { return row.BreakGlassID == r.BreakGlassID })
+	case !s.Filter.Covers(records.RowOf(r)):
+		return false
 	case s.Record > 0:
 		return r.Number == s.Record
-	case r.Review != nil:
-		return slices.ContainsFunc(earlier, func(row records.Row) bool { return row.BreakGlassID == r.BreakGlassID })
 	}
 	return r.Release.Namespace+"/"+r.Release.Name == s.Release && r.Switch != nil && r.Switch.Epoch == s.Epoch
 }
@@ -68,8 +72,12 @@ type Sample struct {
 func NewSample(ctx context.Context, dir fs.FS, trust Trust, selector Selector) (*Sample, error) {
 	s := &Sample{selector: selector, Summaries: map[int64]summary.Summary{}}
 	trust.Selects = func(r *record.Record) bool { return selector.selectsRecord(r, nil) }
+	filter := selector.Filter
+	if selector.Release != "" {
+		filter.Releases = append(slices.Clip(filter.Releases), selector.Release)
+	}
 	var err error
-	s.Verification, err = Verify(ctx, dir, trust, func(r *record.Record, row records.Row) error {
+	s.Verification, err = filter.Verify(ctx, dir, trust, func(r *record.Record, row records.Row) error {
 		if selector.selectsRecord(r, s.Rows) {
 			s.Rows = append(s.Rows, row)
 			s.Records = append(s.Records, r)
@@ -82,7 +90,8 @@ func NewSample(ctx context.Context, dir fs.FS, trust Trust, selector Selector) (
 	case len(s.Rows) == 0 && s.Err() != nil:
 		return nil, s.Err()
 	case len(s.Rows) == 0:
-		return nil, fmt.Errorf("the archive has no event with %s\nList its events: kubectl countersign audit list DIR --kind all", selector)
+		return nil, fmt.Errorf("the selected records have no event with %s\n"+
+			"List all events: kubectl countersign audit list DIR --kind all", selector)
 	}
 	for i, r := range s.Records {
 		s.links.Complete(&s.Rows[i])

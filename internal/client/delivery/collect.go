@@ -4,8 +4,8 @@
 // Package delivery computes kubectl countersign audit report: how fast versions reach users, what each rule of a policy costs in
 // waiting, and what its people have stopped.
 //
-//	collector := delivery.NewCollector(query)
-//	verified, err := archive.Verify(ctx, dir, trust, collector.Add)
+//	collector := delivery.NewCollector(filter)
+//	verified, err := filter.Verify(ctx, dir, trust, collector.Add)
 //	report, err := collector.Report(verified)
 //
 // The collector keeps a few numbers for each promotion, and no names of people. A figure that the records cannot give is nil, because a
@@ -16,7 +16,6 @@ package delivery
 
 import (
 	"cmp"
-	"path"
 	"slices"
 	"time"
 
@@ -24,24 +23,13 @@ import (
 
 	"github.com/countersign/countersign/internal/approval"
 	"github.com/countersign/countersign/internal/approval/record"
+	"github.com/countersign/countersign/internal/client/archive"
 	"github.com/countersign/countersign/internal/client/records"
 )
 
-// Query selects the promotions and vetoes of a report.
-type Query struct {
-	// From is the first moment, and Before is the first one that is too late. Zero means no limit.
-	From, Before time.Time
-	// Namespaces are names, or patterns such as team-*. Empty means all namespaces.
-	Namespaces []string
-}
-
-func (q Query) coversTime(t time.Time) bool {
-	return !t.Before(q.From) && (q.Before.IsZero() || t.Before(q.Before))
-}
-
 // Collector takes the records of an archive in their order.
 type Collector struct {
-	query Query
+	filter archive.Filter
 	// switches also has those after the period, because a later rollback shows that a version has failed.
 	switches []*trafficSwitch
 	// starts has when the first step of a digest began, until its promotion.
@@ -52,8 +40,6 @@ type Collector struct {
 	unattributed sets.Set[string]
 	// personal has the rules that name a single person.
 	personal sets.Set[string]
-	// matched has the entries of Query.Namespaces for which there is a record.
-	matched sets.Set[string]
 }
 
 // trafficSwitch is what the report needs of a promotion or a rollback.
@@ -80,33 +66,14 @@ type ruleUse struct {
 }
 
 // NewCollector returns an empty Collector.
-func NewCollector(q Query) *Collector {
+func NewCollector(filter archive.Filter) *Collector {
 	return &Collector{
-		query:        q,
+		filter:       filter,
 		starts:       map[string]time.Time{},
 		vetoes:       map[string]sets.Set[string]{},
 		unattributed: sets.New[string](),
 		personal:     sets.New[string](),
-		matched:      sets.New[string](),
 	}
-}
-
-// Covers reports whether a record is about one of the namespaces, and lies in the period.
-func (c *Collector) Covers(r *record.Record) bool {
-	return c.coversNamespace(r) && c.query.coversTime(records.RowOf(r).Time)
-}
-
-func (c *Collector) coversNamespace(r *record.Record) bool {
-	return len(c.query.Namespaces) == 0 || len(c.patternsFor(r.Release.Namespace)) > 0
-}
-
-func (c *Collector) patternsFor(namespace string) (patterns []string) {
-	for _, pattern := range c.query.Namespaces {
-		if matches, _ := path.Match(pattern, namespace); matches { // Report names a pattern that matches nothing
-			patterns = append(patterns, pattern)
-		}
-	}
-	return patterns
 }
 
 // Add takes the next record. It never fails, and has the signature that archive.Verify calls.
@@ -116,16 +83,15 @@ func (c *Collector) Add(r *record.Record, row records.Row) error {
 			c.notePersonalRule(r.Control.Name+"/"+rule.Name, rule.Users, rule.Groups)
 		}
 	}
-	if !c.coversNamespace(r) || row.Problem != "" {
+	if !c.filter.CoversRelease(row) || row.Problem != "" {
 		return nil
 	}
-	c.matched.Insert(c.patternsFor(row.Namespace)...)
 	switch {
 	case r.Type == record.TypeStart:
 		c.starts[row.To] = cmp.Or(c.starts[row.To], row.Time)
 	case r.Type == record.TypeSwitch:
 		c.addSwitch(r.Switch.Evidence, row)
-	case r.Type == record.TypeVeto && c.query.coversTime(row.Time):
+	case r.Type == record.TypeVeto && c.filter.CoversTime(row.Time):
 		rule := r.Details.Rule
 		if c.vetoes[rule] == nil {
 			c.vetoes[rule] = sets.New[string]()

@@ -20,12 +20,10 @@ import (
 
 // Report has all figures. Durations are in seconds, and shares are between 0 and 1. A nil figure is missing, and Missing says why.
 type Report struct {
-	// From and Before are the part of the period that the archive covers.
-	From       time.Time `json:"from"`
-	Before     time.Time `json:"before"`
-	Namespaces []string  `json:"namespaces,omitempty"`
-	Months     []Period  `json:"months"`
-	Total      Period    `json:"total"`
+	// Filter has only the part of the period that the archive covers.
+	archive.Filter
+	Months []Period `json:"months"`
+	Total  Period   `json:"total"`
 	// Machines, People and OtherWaits divide the lead time.
 	Machines   Wait   `json:"machines"`
 	People     Wait   `json:"people"`
@@ -74,29 +72,23 @@ type Rule struct {
 	MayBeMore bool `json:"mayBeMore,omitempty"`
 }
 
-// Report computes the figures after the last record. It fails if the archive is damaged, or has nothing about the query.
+// Report computes the figures after the last record. It fails if the archive is damaged, or does not reach into the period.
 func (c *Collector) Report(verified *archive.Verification) (*Report, error) {
 	if err := verified.Err(); err != nil {
 		return nil, err
 	}
-	r := &Report{Namespaces: c.query.Namespaces, Definitions: definitions, Verification: verified}
+	r := &Report{Filter: c.filter, Definitions: definitions, Verification: verified}
 	if err := c.limitPeriod(r); err != nil {
 		return nil, err
-	}
-	for _, pattern := range c.query.Namespaces {
-		if !c.matched.Has(pattern) {
-			return nil, fmt.Errorf("the archive has no change in namespace %q\n"+
-				"See its namespaces: kubectl countersign audit list DIR", pattern)
-		}
 	}
 
 	releases := c.judgeReleases(verified)
 	month := time.Date(r.From.Year(), r.From.Month(), 1, 0, 0, 0, 0, time.UTC)
 	for ; month.Before(r.Before); month = month.AddDate(0, 1, 0) {
-		within := Query{From: latest(month, r.From), Before: deadlines.Earliest(month.AddDate(0, 1, 0), r.Before)}
+		within := archive.Filter{From: latest(month, r.From), Before: deadlines.Earliest(month.AddDate(0, 1, 0), r.Before)}
 		r.Months = append(r.Months, sumUp(month.Format(monthLayout), within, releases))
 	}
-	r.Total = sumUp("All", Query{From: r.From, Before: r.Before}, releases)
+	r.Total = sumUp("All", r.Filter, releases)
 	if slices.ContainsFunc(r.Months, func(p Period) bool { return p.RecoveryTime == nil }) {
 		r.noteMissing("A month without a rollback has no recovery time, and a month without a release has no times or shares.")
 	}
@@ -115,13 +107,13 @@ func (c *Collector) limitPeriod(r *Report) error {
 	if len(c.switches) > 0 { // a switch begins shortly before its record
 		first = deadlines.Earliest(first, c.switches[0].row.Time)
 	}
-	r.From = latest(c.query.From, first).UTC()
-	r.Before = deadlines.Earliest(c.query.Before, r.Verification.LastTime.Add(time.Second)).UTC()
+	r.From = latest(c.filter.From, first).UTC()
+	r.Before = deadlines.Earliest(c.filter.Before, r.Verification.LastTime.Add(time.Second)).UTC()
 	if !r.From.Before(r.Before) {
 		return fmt.Errorf("the period is outside the archive\n%s", r.Verification.Period())
 	}
-	beginsEarlier := !c.query.From.IsZero() && c.query.From.Before(r.From)
-	if beginsEarlier || c.query.Before.After(r.Before) {
+	beginsEarlier := !c.filter.From.IsZero() && c.filter.From.Before(r.From)
+	if beginsEarlier || c.filter.Before.After(r.Before) {
 		r.noteMissing("A part of the period is missing. %s", r.Verification.Period())
 	}
 	return nil
@@ -151,7 +143,7 @@ func (c *Collector) judgeReleases(verified *archive.Verification) (releases []*t
 				replaced.hasFailed = true
 			}
 			promotions[s.row.To] = s
-			if c.query.coversTime(s.row.Time) {
+			if c.filter.CoversTime(s.row.Time) {
 				releases = append(releases, s)
 			}
 		}
@@ -162,13 +154,13 @@ func (c *Collector) judgeReleases(verified *archive.Verification) (releases []*t
 
 func (s *trafficSwitch) isEmergency() bool { return s.row.Event == string(v1alpha2.SwitchBreakGlass) }
 
-func sumUp(name string, within Query, releases []*trafficSwitch) Period {
+func sumUp(name string, within archive.Filter, releases []*trafficSwitch) Period {
 	const day = 24 * time.Hour
 	p := Period{Name: name, Days: int((within.Before.Sub(within.From.Truncate(day)) + day - 1) / day)}
 	var leadTimes, recoveries durations
 	var failed, withoutHandOff int
 	for _, s := range releases {
-		if !within.coversTime(s.row.Time) {
+		if !within.CoversTime(s.row.Time) {
 			continue
 		}
 		p.Releases++

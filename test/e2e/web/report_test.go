@@ -31,7 +31,7 @@ func TestReportOfAYear(t *testing.T) {
 	about := func(d time.Duration) time.Duration {
 		return time.Duration(float64(d) * math.Exp(0.7*rng.NormFloat64()))
 	}
-	collector := delivery.NewCollector(delivery.Query{Namespaces: []string{"team-*"}})
+	collector := delivery.NewCollector(archive.Filter{Namespaces: []string{"team-*"}})
 	add := func(r record.Record) {
 		r.Release.Namespace = "team-shop"
 		framework.Must(t, collector.Add(&r, records.RowOf(&r)))
