@@ -48,11 +48,14 @@ func (s *terminal) wants(t *testing.T, input io.Reader, args string, succeeds bo
 		t.Errorf("%s succeeded: %t, want %t\n%s", args, err == nil, succeeds, out)
 	}
 	for _, part := range says {
-		if !strings.Contains(out, part) {
+		if !strings.Contains(out, part) && !strings.Contains(unwrap(out), part) {
 			t.Errorf("%s prints\n%s\nwant %q", args, out, part)
 		}
 	}
 }
+
+// unwrap joins the lines that doctor wraps.
+func unwrap(out string) string { return strings.Join(strings.Fields(out), " ") }
 
 // while changes the cluster while the plugin waits for the answer.
 type while struct {
@@ -494,6 +497,7 @@ func TestDoctorWithoutOperator(t *testing.T) {
 		t.Fatal(err)
 	}
 	out, err := s.run(nil, "doctor")
+	out = unwrap(out)
 	if err == nil || !strings.Contains(out, "no promotions, rollbacks or repairs") || strings.Contains(out, "rollbacks still work") {
 		t.Errorf("%v\n%s", err, out)
 	}

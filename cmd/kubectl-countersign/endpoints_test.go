@@ -54,13 +54,13 @@ func (w *servedWorkload) sit(t *testing.T) *terminal {
 func (w *servedWorkload) revoke() { w.rel.Status.PodContent[0].State = v1alpha2.ContentRevoked }
 
 func TestDoctorVerifiesEndpoints(t *testing.T) {
-	const intact = "no unapproved endpoint in 1 Service"
+	const clean = "no unapproved endpoint in 1 Service"
 	for name, tc := range map[string]struct {
 		change func(*servedWorkload)
 		passes bool
 		want   string
 	}{
-		"promoted content":         {func(*servedWorkload) {}, true, intact},
+		"promoted content":         {func(*servedWorkload) {}, true, clean},
 		"vetoed content":           {(*servedWorkload).revoke, false, "Pod api-1, whose content is neither promoted nor approved"},
 		"a Pod without the labels": {func(w *servedWorkload) { w.pod.Labels = nil }, false, "has endpoint 10.0.0.1"},
 		"a forged targetRef":       {func(w *servedWorkload) { w.slice.Endpoints[0].Addresses[0] = "10.6.6.6" }, false, "has endpoint 10.6.6.6"},
@@ -72,11 +72,11 @@ func TestDoctorVerifiesEndpoints(t *testing.T) {
 			w.revoke()
 			w.pod.Status.Phase = corev1.PodFailed
 			w.slice.Endpoints[0].Conditions = discoveryv1.EndpointConditions{Ready: new(false), Serving: new(false)}
-		}, true, intact},
+		}, true, clean},
 		"an adopted Pod": {func(w *servedWorkload) {
 			w.rel.Status.Active = nil
 			w.pod.Labels = nil
-		}, true, intact},
+		}, true, clean},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newServedWorkload()

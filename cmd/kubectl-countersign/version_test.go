@@ -79,7 +79,7 @@ func TestDoctorListsWhoMayImpersonate(t *testing.T) {
 			&rbacv1.ClusterRoleBinding{ObjectMeta: named, RoleRef: rbacv1.RoleRef{Kind: "ClusterRole", Name: name}, Subjects: []rbacv1.Subject{{Kind: "ServiceAccount", Namespace: "a", Name: name}}})
 	}
 	list := regexp.MustCompile(`impersonation .*\n +- ServiceAccount a/admins .*\n +- ServiceAccount a/constrained .*\n +- ServiceAccount a/teleport .*\n +Remedy`)
-	if out, _ := sit(t, objects).run(nil, "doctor"); !list.MatchString(out) || strings.Contains(out, "vote in any name") {
+	if out, _ := sit(t, objects).run(nil, "doctor"); !list.MatchString(out) || strings.Contains(unwrap(out), "approve in any name") {
 		t.Errorf("without a trusted proxy, doctor says:\n%s", out)
 	}
 	for _, o := range objects {
@@ -90,6 +90,6 @@ func TestDoctorListsWhoMayImpersonate(t *testing.T) {
 	}
 	s := sit(t, objects)
 	s.person.Extra = nil
-	s.wants(t, nil, "doctor", true, "they can also vote in any name")
+	s.wants(t, nil, "doctor", true, "they can also approve in any name")
 	s.wants(t, nil, "explain shop", true, "You can approve this candidate")
 }

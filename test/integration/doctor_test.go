@@ -53,20 +53,20 @@ func TestDoctorNamesEachWayAndItsRemedy(t *testing.T) {
 			return errors.New("it prints: " + out)
 		})
 	}
-	findWay := func(t *testing.T, name string) (view.Way, *rbac.Grant) {
+	findWay := func(t *testing.T, name string) (view.Finding, *rbac.Grant) {
 		t.Helper()
 		var checkup view.Checkup
 		if err := json.Unmarshal([]byte(plugin.says(t, "admin", true, words("doctor -o json"))), &checkup); err != nil {
 			t.Fatal(err)
 		}
-		for _, way := range checkup.Ways {
+		for _, way := range checkup.Findings {
 			for _, grant := range way.Grants {
 				if way.Name == name && grant.Subject == insider {
 					return way, &grant
 				}
 			}
 		}
-		return view.Way{}, nil
+		return view.Finding{}, nil
 	}
 
 	const (
@@ -140,11 +140,12 @@ func TestDoctorNamesEachWayAndItsRemedy(t *testing.T) {
 	t.Run("groups", func(t *testing.T) {
 		s.setPolicy(t, rules+", breakGlass: {groups: [night-shift]}")
 		out := plugin.says(t, "admin", true, words("doctor"), "A policy needs group night-shift")
-		must(t, strings.ReplaceAll(regexp.MustCompile(`create rolebinding .*`).FindString(out), `"`, ""))
+		command := regexp.MustCompile(`create rolebinding .*`).FindString(strings.ReplaceAll(out, "\\\n", ""))
+		must(t, strings.ReplaceAll(command, `"`, ""))
 		plugin.says(t, "admin", true, words("doctor"), "night-shift, qa can read revisions")
 	})
 	t.Run("without rights", func(t *testing.T) {
-		if out := plugin.says(t, "alice", true, words("doctor"), "hidden from you", "You cannot see who can"); strings.Contains(out, "found no binding") {
+		if out := plugin.says(t, "alice", true, words("doctor"), "warn your permissions", "You cannot see who can"); strings.Contains(out, "RBAC lets only") {
 			t.Errorf("doctor judges bindings that it has not read:\n%s", out)
 		}
 	})

@@ -85,12 +85,15 @@ func (p *pluginCommand) says(t *testing.T, who string, well bool, args []string,
 		t.Errorf("%s runs %v: success %t, want %t", who, args, ok, well)
 	}
 	for _, part := range parts {
-		if !strings.Contains(out, part) {
+		if !strings.Contains(out, part) && !strings.Contains(unwrap(out), part) {
 			t.Errorf("%s runs %v, which prints\n%s\nwant %q", who, args, out, part)
 		}
 	}
 	return out
 }
+
+// unwrap joins the lines that doctor wraps.
+func unwrap(out string) string { return strings.Join(strings.Fields(out), " ") }
 
 func words(s string) []string { return strings.Fields(s) }
 
@@ -197,12 +200,12 @@ func (p *pluginCommand) gateNotVerified(t *testing.T, digest string) {
 	p.says(t, "bob", true, append(words("approve shop --digest "+digest), "-m", "the base image is fixed, ours is not affected"), "approved")
 	p.awaitApproved(t, v1alpha2.ReasonQuorumMet)
 	p.says(t, "admin", true, words("doctor shop"), "passed the self-test", "of their size limit of 100 MiB")
-	p.says(t, "alice", true, words("doctor shop"), "unknown", "You are not allowed to read the result of the self-test")
+	p.says(t, "alice", true, words("doctor shop"), "warn self-test You are not allowed to read the result of the self-test")
 	t.Run("gate", func(t *testing.T) {
 		p.withoutObject(t, "validatingadmissionpolicybindings", "votes-are-personal.countersign.dev")
 		p.says(t, "dev", true, words("resume shop"), "spec.paused of Release "+shopName+" is now false")
 		p.awaitApproved(t, v1alpha2.ReasonGateBroken, "votes-are-personal")
-		p.says(t, "admin", false, words("doctor shop"), "ValidatingAdmissionPolicyBinding votes-are-personal.countersign.dev is missing", "the approval gate is not intact")
+		p.says(t, "admin", false, words("doctor shop"), "ValidatingAdmissionPolicyBinding votes-are-personal.countersign.dev is missing", "the approval gate is broken")
 		p.says(t, "alice", false, words("doctor shop"), "ValidatingAdmissionPolicyBinding votes-are-personal.countersign.dev is missing")
 		p.scene(t, "gate-broken")
 	})

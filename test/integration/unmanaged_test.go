@@ -273,7 +273,7 @@ func TestUnmanagedWorkloadsAreReportedAndThenRefused(t *testing.T) {
 	doctor := func(want string) {
 		t.Helper()
 		framework.Eventually(t, "doctor says: "+want, func() error {
-			if out, _ := plugin.run(t, "admin", "doctor"); !strings.Contains(out, want) {
+			if out, _ := plugin.run(t, "admin", "doctor"); !strings.Contains(unwrap(out), want) {
 				return errors.New(out)
 			}
 			return nil

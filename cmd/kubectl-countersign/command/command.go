@@ -218,4 +218,4 @@ func (p *plugin) completeName(cmd *cobra.Command, args []string, _ string) ([]st
 }
 
 // ErrBroken makes doctor exit with 1 if a part of the approval gate is broken.
-var ErrBroken = errors.New("the approval gate is not intact: fix the parts that are listed as broken")
+var ErrBroken = errors.New("the approval gate is broken: fix the checks that are marked fail")

@@ -5,6 +5,7 @@ package command
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"strconv"
 
@@ -42,9 +43,10 @@ func (p *plugin) connectAndCheckOperator(ctx context.Context) (*session.Session,
 
 func (p *plugin) doctorCommand() *cobra.Command {
 	var system string
+	var strict bool
 	cmd := &cobra.Command{
 		Use:               "doctor [RELEASE]",
-		Short:             "Check the approval gate, and name who could ship alone",
+		Short:             "Check the approval gate, and list who could bypass approval",
 		ValidArgsFunction: p.completeName,
 		Args:              cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -57,13 +59,20 @@ func (p *plugin) doctorCommand() *cobra.Command {
 				return err
 			}
 			checkup := view.CheckupOf(gate)
-			if err := p.printReport(checkup); err != nil || checkup.Intact() {
+			if err := p.printReport(checkup); err != nil {
 				return err
 			}
-			return ErrBroken
+			switch {
+			case checkup.Count(view.StateFail) > 0:
+				return ErrBroken
+			case strict && checkup.Count(view.StateWarn) > 0:
+				return errors.New("--strict allows no warnings: fix the checks that are marked warn")
+			}
+			return nil
 		},
 	}
 	cmd.Flags().StringVar(&system, "system-namespace", systemNamespace, "Namespace of the operator")
+	cmd.Flags().BoolVar(&strict, "strict", false, "Exit with 1 on a warning, and not only on a failure")
 	return cmd
 }
 
@@ -125,8 +134,7 @@ func readRestrictedParts(ctx context.Context, s *session.Session, operatorNamesp
 		switch {
 		case read.err == nil || apierrors.IsNotFound(read.err):
 		case apierrors.IsForbidden(read.err):
-			g.Unread[read.guard] = "You are not allowed to read " + read.resource + ". " +
-				"Ask the platform team to run: kubectl countersign doctor"
+			g.Unread[read.guard] = "You are not allowed to read " + read.resource
 		default:
 			return s.Explain(read.err, "get", read.resource)
 		}

@@ -38,7 +38,7 @@ func (s *Session) Endpoints(ctx context.Context, releases []v1alpha2.Release) (a
 		case apierrors.IsForbidden(err):
 			result.Unread = "You are not allowed to list its Services, Pods or EndpointSlices. That requires ClusterRole view or auditor"
 		case errors.Is(err, paging.ErrIncomplete):
-			result.Unread = "It has too many Pods or EndpointSlices to compare them all"
+			result.Unread = "It has too many Pods or EndpointSlices to compare them all. Delete unused Pods, and try again"
 		case err != nil:
 			return nil, s.Explain(err, "list", "services, pods and endpointslices")
 		}

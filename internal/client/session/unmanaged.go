@@ -54,7 +54,8 @@ func (s *Session) Others(ctx context.Context, w *view.World) (*view.Others, erro
 	for pod, err := range paging.List[*corev1.Pod](ctx, s.Client, &corev1.PodList{}, limits, filter) {
 		switch {
 		case errors.Is(err, paging.ErrIncomplete):
-			o.Unread = fmt.Sprintf("This report covers only the first %d Pods without a Release in namespace %s",
+			o.Unread = fmt.Sprintf("This report covers only the first %d Pods without a Release in namespace %s. "+
+				"Delete unused Pods, and try again",
 				podsAtOnce*podPages, s.Namespace)
 		case err != nil:
 			return nil, s.Explain(err, "list", "pods")

@@ -69,20 +69,26 @@ const (
 	GuardPodSecurity = "pod security"
 	GuardNamespace   = "namespace"
 	GuardRelease     = "release"
-	GuardLogin       = "your login"
+	GuardLogin       = "your identity"
 	GuardGroups      = "groups"
 )
 
-// States of a guard.
+// States of a finding.
 const (
-	StateIntact  = "intact"
-	StateBroken  = "broken"
-	StateUnknown = "unknown"
-	// StateOpen is a missing guard that is optional.
-	StateOpen = "open"
-	// StateTrusted is a right of people whom each installation has to trust.
-	StateTrusted = "trusted"
+	// StateFail is a part of the gate that does not work.
+	StateFail = "fail"
+	// StateWarn is an optional protection that is off, or a check that could not be completed.
+	StateWarn = "warn"
+	StatePass = "pass"
+	// StateInfo needs no action, such as a permission of the people whom each installation has to trust.
+	StateInfo = "info"
 )
+
+// worstFirst is the order of the findings.
+var worstFirst = []string{StateFail, StateWarn, StatePass, StateInfo}
+
+// askForAuditor is the remedy if the user is not allowed to read what a check needs.
+const askForAuditor = "ask an administrator to bind ClusterRole auditor to you, or to run this command"
 
 // Stopped says what it means that no Pod of the operator is available.
 const Stopped = "The operator is not running. There are no promotions, rollbacks or repairs until you fix it. " +
@@ -93,28 +99,45 @@ const OperatorName = "countersign-operator"
 
 // Checkup is the report of kubectl countersign doctor.
 type Checkup struct {
+	Namespace string `json:"namespace"`
+	// Findings has the results of the checks, worst first.
 	Findings []Finding `json:"findings"`
-	// Ways are the ways around the gate that the policies and RBAC decide. NotExamined has the other ways that are known.
-	Ways        []Way `json:"ways"`
-	NotExamined []Way `json:"notExamined"`
+	// Exceptions are the recorded ways to move traffic without an approval.
+	Exceptions []Finding `json:"exceptions"`
+	// NotExamined has the known risks that neither the policies nor RBAC decide.
+	NotExamined []Finding `json:"notExamined"`
 	// operatorIsStopped is true if no Pod of the operator is available.
 	operatorIsStopped bool
 }
 
-// Finding is the state of one guard.
+// Finding is the result of one check.
 type Finding struct {
-	Guard string `json:"guard"`
-	State string `json:"state"`
+	Name string `json:"name"`
+	// State is fail, warn, pass or info. It is empty if the plugin does not examine this risk.
+	State string `json:"state,omitempty"`
 	Says  string `json:"says"`
+	// Grants are the subjects that the finding is about, each with the binding that gives it the permission.
+	Grants []rights.Grant `json:"grants,omitempty"`
+	// Remedy says what to do, unless a message of the operator in Says already does. Command carries it out.
+	Remedy  string `json:"remedy,omitempty"`
+	Command string `json:"command,omitempty"`
+	// Decision is its number among the ten decisions of SECURITY.md, or 0.
+	Decision int `json:"decision,omitempty"`
 }
 
-// Intact reports whether no guard is broken. A guard can still be unknown.
-func (c Checkup) Intact() bool {
-	return !slices.ContainsFunc(c.Findings, func(f Finding) bool { return f.State == StateBroken })
+// Count returns the number of findings with a state.
+func (c Checkup) Count(state string) (n int) {
+	for _, finding := range c.Findings {
+		if finding.State == state {
+			n++
+		}
+	}
+	return n
 }
 
 // CheckupOf reports the result of the operator's self-test, and the risks that the self-test does not cover.
-func CheckupOf(g *Gate) (c Checkup) {
+func CheckupOf(g *Gate) Checkup {
+	c := Checkup{Namespace: g.Namespace, Exceptions: listExceptions(g), NotExamined: unexamined}
 	c.checkProcesses(g)
 	c.checkSelfTest(g)
 	c.checkNamespaceLabel(g)
@@ -127,29 +150,39 @@ func CheckupOf(g *Gate) (c Checkup) {
 	c.checkRecordStore(g.Records)
 	c.checkLogin(g)
 	c.checkGroups(g)
-	c.Ways = examineWays(g)
-	c.NotExamined = listUnexamined(g)
+	c.Findings = append(c.Findings, examineWays(g)...)
+	slices.SortStableFunc(c.Findings, func(a, b Finding) int {
+		return slices.Index(worstFirst, a.State) - slices.Index(worstFirst, b.State)
+	})
 	return c
 }
 
-func (c *Checkup) addFinding(guard, state, format string, args ...any) {
-	c.Findings = append(c.Findings, Finding{guard, state, fmt.Sprintf(format, args...)})
+func (c *Checkup) addFinding(name, state, format string, args ...any) {
+	c.Findings = append(c.Findings, Finding{Name: name, State: state, Says: fmt.Sprintf(format, args...)})
+}
+
+// advise says what to do about the latest finding. The command can be empty.
+func (c *Checkup) advise(remedy, command string) {
+	latest := &c.Findings[len(c.Findings)-1]
+	latest.Remedy = remedy
+	latest.Command = command
 }
 
 // listWarnings repeats status.warnings, which has the findings about each Release.
 func (c *Checkup) listWarnings(releases []v1alpha2.Release) {
 	for i := range releases {
 		for _, warning := range releases[i].Status.Warnings {
-			c.addFinding(GuardRelease, StateOpen, "Release %s: %s", releases[i].Name, warning)
+			c.addFinding(GuardRelease, StateWarn, "Release %s: %s", releases[i].Name, warning)
 		}
 	}
 }
 
-// reportIfUnread reports a guard as unknown if the user is not allowed to read it.
+// reportIfUnread warns if the user is not allowed to read a guard.
 func (c *Checkup) reportIfUnread(g *Gate, guard string) bool {
 	why, isUnread := g.Unread[guard]
 	if isUnread {
-		c.addFinding(guard, StateUnknown, "%s", why)
+		c.addFinding(guard, StateWarn, "%s", why)
+		c.advise(askForAuditor, "")
 	}
 	return isUnread
 }
@@ -159,8 +192,8 @@ func (c *Checkup) checkProcesses(g *Gate) {
 		return
 	}
 	if len(g.Processes) == 0 {
-		c.addFinding(GuardProcesses, StateUnknown, "The namespace of the operator has no Deployments. "+
-			"If the operator runs in another namespace, set --system-namespace")
+		c.addFinding(GuardProcesses, StateWarn, "Namespace %s has no Deployments", g.OperatorNamespace)
+		c.advise("if the operator runs in another namespace, set --system-namespace", "")
 		return
 	}
 	broken := 0
@@ -173,18 +206,18 @@ func (c *Checkup) checkProcesses(g *Gate) {
 		if deployment.Name == OperatorName {
 			c.operatorIsStopped = true
 		}
-		c.addFinding(GuardProcesses, StateBroken, "Deployment %s has no available Pods. "+
-			"Find the cause: kubectl describe deployment %s -n %s", deployment.Name, deployment.Name, deployment.Namespace)
+		c.addFinding(GuardProcesses, StateFail, "Deployment %s has no available Pods", deployment.Name)
+		c.advise("find the cause", "kubectl describe deployment "+deployment.Name+" -n "+deployment.Namespace)
 	}
 	if broken == 0 {
-		c.addFinding(GuardProcesses, StateIntact, "%s available", wording.Plural(len(g.Processes), "Deployment"))
+		c.addFinding(GuardProcesses, StatePass, "%s available", wording.Plural(len(g.Processes), "Deployment"))
 	}
 }
 
 // checkSelfTest looks at the Releases first. Their authors can read them, and they also show a failure that
 // keeps the operator from storing its result.
 func (c *Checkup) checkSelfTest(g *Gate) {
-	states := map[string]string{v1alpha2.ReasonGateBroken: StateBroken, v1alpha2.ReasonGateNotVerified: StateUnknown}
+	states := map[string]string{v1alpha2.ReasonGateBroken: StateFail, v1alpha2.ReasonGateNotVerified: StateWarn}
 	for i := range g.Releases {
 		rel := &g.Releases[i]
 		approved := meta.FindStatusCondition(rel.Status.Conditions, v1alpha2.ConditionApproved)
@@ -197,11 +230,11 @@ func (c *Checkup) checkSelfTest(g *Gate) {
 	if c.reportIfUnread(g, GuardSelfTest) {
 		return
 	}
-	states[v1alpha2.SelfTestPassed] = StateIntact
+	states[v1alpha2.SelfTestPassed] = StatePass
 	state := states[g.SelfTest[v1alpha2.SelfTestAnnotation]]
 	if c.operatorIsStopped || state == "" {
-		c.addFinding(GuardSelfTest, StateUnknown, "The operator has no current result. "+
-			"See its events: kubectl get events -n %s", v1alpha2.ProbeNamespace)
+		c.addFinding(GuardSelfTest, StateWarn, "The operator has no current result")
+		c.advise("read its events", "kubectl get events -n "+v1alpha2.ProbeNamespace)
 		return
 	}
 	c.addFinding(GuardSelfTest, state, "%s", g.SelfTest[v1alpha2.SelfTestMessageAnnotation])
@@ -210,50 +243,53 @@ func (c *Checkup) checkSelfTest(g *Gate) {
 // checkNamespaceLabel reports Releases that the admission policies do not protect.
 func (c *Checkup) checkNamespaceLabel(g *Gate) {
 	if g.Unlabeled && len(g.Releases) > 0 {
-		c.addFinding(GuardNamespace, StateBroken, "Namespace %s has Releases, but the operator could not label it. "+
-			"Read its log, or run: kubectl label namespace %s %s=true", g.Namespace, g.Namespace, v1alpha2.GovernedLabel)
+		c.addFinding(GuardNamespace, StateFail, "Namespace %s has Releases, but the operator could not label it", g.Namespace)
+		c.advise("read the operator's log, or add the label", "kubectl label namespace "+g.Namespace+" "+v1alpha2.GovernedLabel+"=true")
 	}
 }
 
 // checkPodSecurity reports the Pod Security level. It matters because the Pods of a candidate start before anybody approves them.
 func (c *Checkup) checkPodSecurity(g *Gate) {
 	if level, policy := approval.RequiresPodSecurity(g.Policies); level != "" {
-		c.addFinding(GuardPodSecurity, StateIntact, "ApprovalPolicy %s requires level %s for the Pods of Releases", policy, level)
+		c.addFinding(GuardPodSecurity, StatePass, "ApprovalPolicy %s requires level %s for the Pods of Releases", policy, level)
 		return
 	}
 	if c.reportIfUnread(g, GuardPodSecurity) {
 		return
 	}
 	if g.PodSecurity == "" || g.PodSecurity == "privileged" {
-		c.addFinding(GuardPodSecurity, StateOpen, "Namespace %s does not enforce a Pod Security level. "+
-			"Candidates can access files and devices of their nodes before anybody approves them, "+
-			"unless an ApprovalPolicy sets requirements.podSecurity. "+
-			"Enforce a level: kubectl label namespace %s pod-security.kubernetes.io/enforce=restricted", g.Namespace, g.Namespace)
+		c.addFinding(GuardPodSecurity, StateWarn, "Namespace %s does not enforce a Pod Security level, "+
+			"so unapproved Pods can access the files and devices of their nodes", g.Namespace)
+		c.advise("set requirements.podSecurity in an ApprovalPolicy, or enforce a level",
+			"kubectl label namespace "+g.Namespace+" pod-security.kubernetes.io/enforce=restricted")
 		return
 	}
-	c.addFinding(GuardPodSecurity, StateIntact, "namespace %s enforces level %s", g.Namespace, g.PodSecurity)
+	c.addFinding(GuardPodSecurity, StatePass, "Namespace %s enforces level %s", g.Namespace, g.PodSecurity)
 }
 
 // checkLogin reports whether the user could vote, if a policy names them.
 func (c *Checkup) checkLogin(g *Gate) {
 	switch {
 	case g.Logins == nil:
-		c.addFinding(GuardLogin, StateUnknown, "You are not allowed to read which logins can vote. That requires ClusterRole policy-viewer")
-	case !g.People.IsPerson(g.Person.User):
-		c.addFinding(GuardLogin, StateOpen, "%s cannot vote, because this cluster counts the name as a program. "+
-			"See docs/identity.md", g.Person.User)
+		c.addFinding(GuardLogin, StateWarn, "You are not allowed to read which identities can approve")
+		c.advise("ask an administrator to bind ClusterRole policy-viewer to you", "")
+	case !g.People.IsPerson(g.Person.User): // No warning, because a pipeline could then never pass --strict.
+		c.addFinding(GuardLogin, StateInfo, "%s cannot approve, because this cluster counts the name as automation. "+
+			"If you are a person, see docs/identity.md", g.Person.User)
 	case g.Logins.ProvePersonalLogin(g.Person.Extra):
-		c.addFinding(GuardLogin, StateIntact, "%s signed in personally and can vote, if a policy allows it", g.Person.User)
+		c.addFinding(GuardLogin, StatePass, "%s signed in personally and can approve, if a policy allows it", g.Person.User)
 	default:
-		c.addFinding(GuardLogin, StateOpen, "%s cannot vote with this login, because it lacks %s. See docs/identity.md",
+		c.addFinding(GuardLogin, StateWarn, "%s cannot approve with these credentials, because they lack %s",
 			g.Person.User, g.Logins.DescribeAccepted())
+		c.advise("sign in with your own SSO account or client certificate; see docs/identity.md", "")
 	}
 }
 
 // checkGroups reports each group of a policy that cannot read a revision, or cannot annotate a Release.
 func (c *Checkup) checkGroups(g *Gate) {
 	if g.PoliciesHidden || len(g.HiddenRBAC) > 0 {
-		c.addFinding(GuardGroups, StateUnknown, "You cannot see whether the groups of the policies have the rights for their tasks")
+		c.addFinding(GuardGroups, StateWarn, "You cannot see whether the groups of the policies have the permissions to approve")
+		c.advise(askForAuditor, "")
 		return
 	}
 	needed := []rights.Right{
@@ -275,50 +311,12 @@ func (c *Checkup) checkGroups(g *Gate) {
 			able = append(able, group)
 			continue
 		}
-		c.addFinding(GuardGroups, StateOpen, "A policy needs group %[1]s for approvals or emergencies, but no binding lets it %s %s. "+
-			"Run: kubectl create rolebinding %[4]q -n %[5]s --clusterrole=release-approver --group=%[1]q",
-			group, needed[i].Verbs[0], needed[i].Resources[0], "release-approver-"+strings.ReplaceAll(group, "/", "-"), g.Namespace)
+		c.addFinding(GuardGroups, StateWarn, "A policy needs group %s for approvals or emergencies, but no binding lets it %s %s",
+			group, needed[i].Verbs[0], needed[i].Resources[0])
+		c.advise("bind the approver role", fmt.Sprintf("kubectl create rolebinding %q -n %s --clusterrole=release-approver --group=%q",
+			"release-approver-"+strings.ReplaceAll(group, "/", "-"), g.Namespace, group))
 	}
 	if len(able) > 0 {
-		c.addFinding(GuardGroups, StateIntact, "%s can read revisions and annotate Releases", strings.Join(able, ", "))
+		c.addFinding(GuardGroups, StatePass, "%s can read revisions and annotate Releases", strings.Join(able, ", "))
 	}
-}
-
-// Text prints the report.
-func (c Checkup) Text(style Style) string {
-	p := &page{Style: style}
-	ways := map[string]int{}
-	for _, way := range c.Ways {
-		ways[way.State]++
-	}
-	switch {
-	case c.operatorIsStopped:
-		p.printLine(cell{Stopped, bad})
-	case !c.Intact():
-		p.printLine(cell{"The approval gate is not intact. Promotions are blocked until you fix it. Automatic rollbacks still work.", bad})
-	case ways[StateOpen] > 0:
-		p.printLine(cell{"The plugin found " + wording.Plural(ways[StateOpen], "open way") + " around the approval gate.", doubtful})
-	case ways[StateUnknown] > 0 || slices.ContainsFunc(c.Findings, func(f Finding) bool { return f.State == StateUnknown }):
-		p.printLine(cell{"The plugin could not check every part of the approval gate. The parts that it could check work.", doubtful})
-	default:
-		p.printLine(cell{"The examined parts of the approval gate are intact. The last list has what was not examined.", good})
-	}
-	p.printLine()
-	levels := map[string]Level{StateIntact: good, StateBroken: bad, StateUnknown: doubtful, StateOpen: doubtful}
-	printList(p, "", c.Findings, func(f Finding) []cell { return newRow(cell{f.State, levels[f.State]}, f.Guard, f.Says) })
-
-	p.printHeading("Who could ship alone (the numbers are the decisions in SECURITY.md)")
-	var rows [][]cell
-	for _, way := range c.Ways {
-		rows = append(rows, newRow(cell{way.State, levels[way.State]}, way.label(), way.Says))
-		for _, grant := range way.Grants {
-			rows = append(rows, newRow("", "", fmt.Sprintf("- %s (%s)", grant.Subject, grant.Binding)))
-		}
-		if way.Remedy != "" {
-			rows = append(rows, newRow("", "", "Remedy: "+way.Remedy))
-		}
-	}
-	p.printTable(rows)
-	printList(p, "Not examined", c.NotExamined, func(way Way) []cell { return newRow(way.label(), way.Says) })
-	return p.String()
 }

@@ -27,22 +27,23 @@ type ForeignEndpoint struct{ Service, Slice, Address string }
 
 func (c *Checkup) checkEndpoints(namespace string, e Endpoints) {
 	for _, finding := range e.Findings {
-		state := StateBroken
+		state := StateFail
 		if finding.IsUncertain {
-			state = StateUnknown
+			state = StateWarn
 		}
-		c.addFinding(GuardEndpoints, state, "Release %s: %s. Inspect it: kubectl describe pod %s -n %s",
-			e.Release, finding, finding.Pod.Name, namespace)
+		c.addFinding(GuardEndpoints, state, "Release %s: %s", e.Release, finding)
+		c.advise("inspect the Pod", "kubectl describe pod "+finding.Pod.Name+" -n "+namespace)
 	}
 	for _, foreign := range e.Foreign {
-		c.addFinding(GuardEndpoints, StateBroken, "Release %s: Service %s has endpoint %s, which is not a Pod of the Release. "+
-			"Inspect it: kubectl describe endpointslice %s -n %s", e.Release, foreign.Service, foreign.Address, foreign.Slice, namespace)
+		c.addFinding(GuardEndpoints, StateFail, "Release %s: Service %s has endpoint %s, which is not a Pod of the Release",
+			e.Release, foreign.Service, foreign.Address)
+		c.advise("find out what added the endpoint", "kubectl describe endpointslice "+foreign.Slice+" -n "+namespace)
 	}
 	switch {
 	case e.Unread != "":
-		c.addFinding(GuardEndpoints, StateUnknown, "Release %s: %s", e.Release, e.Unread)
+		c.addFinding(GuardEndpoints, StateWarn, "Release %s: %s", e.Release, e.Unread)
 	case e.Services > 0 && len(e.Findings)+len(e.Foreign) == 0:
-		c.addFinding(GuardEndpoints, StateIntact, "Release %s: no unapproved endpoint in %s",
+		c.addFinding(GuardEndpoints, StatePass, "Release %s: no unapproved endpoint in %s",
 			e.Release, wording.Plural(e.Services, "Service"))
 	}
 }

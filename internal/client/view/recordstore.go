@@ -22,20 +22,25 @@ func (c *Checkup) checkRecordStore(s RecordStore) {
 		return
 	}
 	percent := 100 * s.Size / s.Limit
-	state := StateIntact
-	advice := "No bucket is configured, so the operator drops the oldest at the size limit"
+	const usage = "%d audit records use %d%% of their size limit of %d MiB. %s"
+	add := func(state, effect string) {
+		c.addFinding(GuardRecords, state, usage, s.Count, percent, s.Limit>>20, effect)
+	}
+	const noBucket = "No bucket is configured, so the operator drops the oldest at the size limit"
+	const fixUpload = "find the upload error in the operator's log"
 	switch {
 	case s.HasBucket && percent >= 100:
-		state = StateBroken
-		advice = "Promotions wait until the bucket accepts them. The log of the operator has the error"
+		add(StateFail, "Promotions wait until the bucket accepts them")
+		c.advise(fixUpload, "")
 	case s.HasBucket && percent >= warnPercent:
-		state = StateOpen
-		advice = "The bucket does not accept them, and promotions will wait at the size limit. The log of the operator has the error"
+		add(StateWarn, "The bucket does not accept them, and promotions will wait at the size limit")
+		c.advise(fixUpload, "")
 	case s.HasBucket:
-		advice = "A bucket is configured"
+		add(StatePass, "A bucket is configured")
 	case percent >= warnPercent:
-		state = StateOpen
-		advice += ". Set up a bucket, or run: kubectl countersign audit export DIR"
+		add(StateWarn, noBucket)
+		c.advise("configure a bucket, or export the records", "kubectl countersign audit export DIR")
+	default:
+		add(StatePass, noBucket)
 	}
-	c.addFinding(GuardRecords, state, "%d records use %d%% of their size limit of %d MiB. %s", s.Count, percent, s.Limit>>20, advice)
 }

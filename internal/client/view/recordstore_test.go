@@ -7,12 +7,12 @@ import "testing"
 
 func TestDoctorWarnsLongBeforeTheBoundOfRecords(t *testing.T) {
 	for store, want := range map[RecordStore]string{
-		{Size: 69, Limit: 100}:                   StateIntact,
-		{Size: 70, Limit: 100}:                   StateOpen,
-		{Size: 101, Limit: 100}:                  StateOpen,
-		{Size: 25, Limit: 100, HasBucket: true}:  StateIntact,
-		{Size: 70, Limit: 100, HasBucket: true}:  StateOpen,
-		{Size: 100, Limit: 100, HasBucket: true}: StateBroken,
+		{Size: 69, Limit: 100}:                   StatePass,
+		{Size: 70, Limit: 100}:                   StateWarn,
+		{Size: 101, Limit: 100}:                  StateWarn,
+		{Size: 25, Limit: 100, HasBucket: true}:  StatePass,
+		{Size: 70, Limit: 100, HasBucket: true}:  StateWarn,
+		{Size: 100, Limit: 100, HasBucket: true}: StateFail,
 	} {
 		var c Checkup
 		if c.checkRecordStore(store); len(c.Findings) != 1 || c.Findings[0].State != want {

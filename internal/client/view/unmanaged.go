@@ -26,20 +26,20 @@ type Others struct {
 	Unread string
 }
 
-// checkUnmanagedWorkloads never reports a broken guard, because other workloads stop no promotion.
+// checkUnmanagedWorkloads never fails, because other workloads stop no promotion.
 func (c *Checkup) checkUnmanagedWorkloads(o *Others) {
 	switch {
 	case o == nil:
 	case len(o.Names) > 0:
-		refused := formatUnlessEmpty(o.RefusedBy, "They keep running, but ApprovalPolicy %s refuses their replacements. "+
-			"See docs/application.md")
-		c.addFinding(GuardOthers, StateOpen, "Namespace %s has Pods that no Release runs: %s. %s",
+		refused := formatUnlessEmpty(o.RefusedBy, "They keep running, but ApprovalPolicy %s refuses their replacements")
+		c.addFinding(GuardOthers, StateWarn, "Namespace %s has Pods that no Release runs: %s. %s",
 			o.Namespace, wording.Few(o.Names, othersShown),
-			cmp.Or(o.Unread, refused, "They can change without approval. See docs/application.md"))
+			cmp.Or(o.Unread, refused, "They can change without approval"))
+		c.advise("add them to a Release, or to unmanagedWorkloads.except of an ApprovalPolicy; see docs/application.md", "")
 	case o.Unread != "":
-		c.addFinding(GuardOthers, StateUnknown, "%s", o.Unread)
+		c.addFinding(GuardOthers, StateWarn, "%s", o.Unread)
 	default:
 		policy := cmp.Or(formatUnlessEmpty(o.RefusedBy, "ApprovalPolicy %s"), "no policy")
-		c.addFinding(GuardOthers, StateIntact, "namespace %s has none, and %s refuses them", o.Namespace, policy)
+		c.addFinding(GuardOthers, StatePass, "Namespace %s has no Pods outside a Release, and %s denies new ones", o.Namespace, policy)
 	}
 }

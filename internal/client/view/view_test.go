@@ -88,31 +88,31 @@ func TestDoctorPrintsTheResultOfTheSelfTest(t *testing.T) {
 		gate        Gate
 		state, says string
 	}{
-		"passed":                  {Gate{SelfTest: passed}, StateIntact, "the message"},
-		"failed":                  {Gate{SelfTest: result(v1alpha2.ReasonGateBroken)}, StateBroken, "the message"},
-		"no answer":               {Gate{SelfTest: result(v1alpha2.ReasonGateNotVerified)}, StateUnknown, "the message"},
-		"no result":               {Gate{}, StateUnknown, "no current result"},
-		"no right to read it":     {Gate{Unread: map[string]string{GuardSelfTest: "you may not read it"}}, StateUnknown, "you may not read it"},
-		"the operator is stopped": {Gate{SelfTest: passed, Processes: []appsv1.Deployment{{ObjectMeta: metav1.ObjectMeta{Name: OperatorName}}}}, StateUnknown, "no current result"},
-		"a Release knows better":  {Gate{SelfTest: passed, Releases: []v1alpha2.Release{blocked}}, StateBroken, "no keys"},
+		"passed":                  {Gate{SelfTest: passed}, StatePass, "the message"},
+		"failed":                  {Gate{SelfTest: result(v1alpha2.ReasonGateBroken)}, StateFail, "the message"},
+		"no answer":               {Gate{SelfTest: result(v1alpha2.ReasonGateNotVerified)}, StateWarn, "the message"},
+		"no result":               {Gate{}, StateWarn, "no current result"},
+		"no right to read it":     {Gate{Unread: map[string]string{GuardSelfTest: "you may not read it"}}, StateWarn, "you may not read it"},
+		"the operator is stopped": {Gate{SelfTest: passed, Processes: []appsv1.Deployment{{ObjectMeta: metav1.ObjectMeta{Name: OperatorName}}}}, StateWarn, "no current result"},
+		"a Release knows better":  {Gate{SelfTest: passed, Releases: []v1alpha2.Release{blocked}}, StateFail, "no keys"},
 	} {
 		c := CheckupOf(&row.gate)
-		got := c.Findings[slices.IndexFunc(c.Findings, func(f Finding) bool { return f.Guard == GuardSelfTest })]
+		got := c.Findings[slices.IndexFunc(c.Findings, func(f Finding) bool { return f.Name == GuardSelfTest })]
 		if got.State != row.state || !strings.Contains(got.Says, row.says) {
 			t.Errorf("%s: got %+v; want %s, saying %q", name, got, row.state, row.says)
 		}
 	}
 }
 
-func TestUnreadableGuardIsUnknown(t *testing.T) {
+func TestUnreadableGuardIsAWarning(t *testing.T) {
 	c := CheckupOf(&Gate{Unread: map[string]string{GuardProcesses: "you may not read them", GuardSelfTest: "x", GuardPodSecurity: "x"}})
-	if text := c.Text(Style{}); !c.Intact() || strings.Contains(text, "are intact") || !strings.Contains(text, "you may not read them") {
-		t.Errorf("an unreadable guard must be unknown:\n%s", text)
+	if text := c.Text(Style{}); c.Count(StateFail) > 0 || !strings.Contains(text, "warn  operator") || !strings.Contains(text, "you may not read them") {
+		t.Errorf("an unreadable guard must be a warning:\n%s", text)
 	}
 }
 
 func TestDoctorAcceptsThePodSecurityOfAPolicy(t *testing.T) {
-	for level, want := range map[string]string{"": StateOpen, "baseline": StateIntact} {
+	for level, want := range map[string]string{"": StateWarn, "baseline": StatePass} {
 		var c Checkup
 		if c.checkPodSecurity(&Gate{Policies: []approval.Policy{{Name: "prod", PodSecurity: level}}}); c.Findings[0].State != want {
 			t.Errorf("with the level %q, doctor finds %+v, want %s", level, c.Findings, want)

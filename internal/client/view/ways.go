@@ -19,30 +19,10 @@ import (
 	"github.com/countersign/countersign/internal/workload/rulekinds"
 )
 
-// Way is a way in which one person or program could ship or run code without an approval.
-type Way struct {
-	Name string `json:"name"`
-	// Decision is its number among the ten decisions of SECURITY.md, or 0.
-	Decision int `json:"decision,omitempty"`
-	// State is open, trusted, intact or unknown. It is empty if the plugin does not examine this way.
-	State string `json:"state,omitempty"`
-	Says  string `json:"says"`
-	// Grants are the subjects who can go this way, each with the binding that allows it.
-	Grants []rights.Grant `json:"grants,omitempty"`
-	Remedy string         `json:"remedy,omitempty"`
-}
-
-func (w Way) label() string {
-	if w.Decision == 0 {
-		return w.Name
-	}
-	return fmt.Sprintf("%s (%d)", w.Name, w.Decision)
-}
-
 const (
 	writeVerbs = "create update patch"
 	// unbind is the remedy for each way that only RBAC can close.
-	unbind = "remove each subject from its binding, and give it a role without this right"
+	unbind = "remove each subject from its binding, and give it a role without this permission"
 )
 
 var (
@@ -68,21 +48,26 @@ var (
 	})
 )
 
-// examination collects the ways of one namespace.
+// examination collects the ways in which one user could promote or run code in a namespace without an approval.
 type examination struct {
 	*Gate
-	ways []Way
+	ways []Finding
 	// administrators may do everything. They would appear under each way, and bury the other subjects.
 	administrators []rights.Grant
 }
 
-func examineWays(g *Gate) []Way {
+func examineWays(g *Gate) []Finding {
 	e := examination{Gate: g, administrators: g.RBAC.WhoMay("", rights.To("*", "*", "*"))}
+	hidden := slices.Concat(g.HiddenRBAC, g.HiddenRoutes)
 	if g.PoliciesHidden {
-		e.ways = append(e.ways, Way{Name: "policies", State: StateUnknown, Says: "You cannot see the answers to decisions 1 to 4"})
+		hidden = append(hidden, "ApprovalPolicies")
 	} else {
 		e.examineAuthors()
 		e.examinePods()
+	}
+	if len(hidden) > 0 {
+		says := "Some checks are incomplete, because you are not allowed to list " + strings.Join(hidden, ", ")
+		e.ways = append(e.ways, Finding{Name: "your permissions", State: StateWarn, Says: says, Remedy: askForAuditor})
 	}
 	e.examineTraffic()
 	e.examineCluster()
@@ -102,41 +87,42 @@ func (e *examination) whoMay(namespace string, anyOf ...rights.Right) []rights.G
 }
 
 // addByRBAC adds a way that is open to its Grants. Its Says completes the words "These subjects can".
-func (e *examination) addByRBAC(way Way) {
+func (e *examination) addByRBAC(way Finding) {
 	switch {
 	case len(way.Grants) > 0:
-		if way.State == StateTrusted {
+		if way.State == StateInfo {
 			way.Remedy = "remove each subject from its binding, unless you trust it or Kubernetes needs it"
 		}
-		way.State = cmp.Or(way.State, StateOpen)
+		way.State = cmp.Or(way.State, StateWarn)
 		way.Says = "These subjects can " + way.Says
 		way.Remedy = cmp.Or(way.Remedy, unbind)
 	case len(e.HiddenRBAC) > 0:
-		way.State = StateUnknown
+		way.State = StateWarn
 		way.Says = "You cannot see who can " + way.Says
+		way.Remedy = askForAuditor
 	default:
-		way.State = StateIntact
-		way.Says = "Apart from administrators, the plugin found no binding that lets a subject " + way.Says
+		way.State = StatePass
+		way.Says = "RBAC lets only administrators " + way.Says
 		way.Remedy = ""
 	}
 	e.ways = append(e.ways, way)
 }
 
 // addUnlessPolicy adds a way that a setting of any policy closes.
-func (e *examination) addUnlessPolicy(setting string, hasSetting func(approval.Policy) bool, way Way) {
+func (e *examination) addUnlessPolicy(setting string, hasSetting func(approval.Policy) bool, way Finding) {
 	if i := slices.IndexFunc(e.Policies, hasSetting); i >= 0 {
 		says := fmt.Sprintf("ApprovalPolicy %s sets %s", e.Policies[i].Name, setting)
-		e.ways = append(e.ways, Way{Name: way.Name, Decision: way.Decision, State: StateIntact, Says: says})
+		e.ways = append(e.ways, Finding{Name: way.Name, Decision: way.Decision, State: StatePass, Says: says})
 		return
 	}
-	way.State = StateOpen
+	way.State = StateWarn
 	way.Remedy = "set " + setting + " in an ApprovalPolicy"
 	e.ways = append(e.ways, way)
 }
 
 func (e *examination) examineAuthors() {
 	if !approval.AcceptsVotes(e.Policies) {
-		e.addUnlessPolicy("rules", func(approval.Policy) bool { return false }, Way{
+		e.addUnlessPolicy("rules", func(approval.Policy) bool { return false }, Finding{
 			Name:   "no approvers",
 			Says:   "No policy requires an approval in namespace " + e.Namespace,
 			Grants: e.whoMay(e.Namespace, writeRevisions...),
@@ -151,30 +137,31 @@ func (e *examination) examineAuthors() {
 	slices.Sort(approvers)
 	anApprover := "An approver" + formatUnlessEmpty(wording.Few(slices.Compact(approvers), othersShown), " (%s)")
 	attestsImages := func(p approval.Policy) bool { return p.Attestations != nil && len(p.Attestations.Images) > 0 }
-	e.addUnlessPolicy("requirements.attestations.images", attestsImages, Way{
+	e.addUnlessPolicy("requirements.attestations.images", attestsImages, Finding{
 		Name: "authors of code", Decision: 1,
 		Says: anApprover + " who wrote the code of an image can approve it",
 	})
-	e.addUnlessPolicy("unknownAuthorPolicy: Deny", func(p approval.Policy) bool { return p.RefuseUnknownAuthor }, Way{
+	e.addUnlessPolicy("unknownAuthorPolicy: Deny", func(p approval.Policy) bool { return p.RefuseUnknownAuthor }, Finding{
 		Name: "unknown authors", Decision: 4,
-		Says: anApprover + " can vote on their own change if a program applies it. One more person has to approve then",
+		Says: anApprover + " can approve their own change if a pipeline or GitOps tool applies it. " +
+			"Such a change needs one extra approval",
 	})
 }
 
 func (e *examination) examinePods() {
-	e.addUnlessPolicy("requirements.start: AfterApproval", func(p approval.Policy) bool { return p.ApprovalBeforeStart }, Way{
+	e.addUnlessPolicy("requirements.start: AfterApproval", func(p approval.Policy) bool { return p.ApprovalBeforeStart }, Finding{
 		Name: "candidates", Decision: 2,
-		Says:   "Authors can run a candidate with any Secret of the namespace before its approval",
+		Says:   "A new revision starts before it is approved, and can read any Secret of the namespace",
 		Grants: e.whoMay(e.Namespace, writeRevisions...),
 	})
 	refusesOthers := func(p approval.Policy) bool { return p.UnmanagedWorkloads.Action == v1alpha2.DenyUnmanaged }
-	e.addUnlessPolicy("unmanagedWorkloads.action: Deny and requirements.start: AfterApproval", refusesOthers, Way{
+	e.addUnlessPolicy("unmanagedWorkloads.action: Deny and requirements.start: AfterApproval", refusesOthers, Finding{
 		Name: "other Pods", Decision: 3,
 		Says:   "People can run Pods outside a Release, or commands in approved Pods",
 		Grants: e.whoMay(e.Namespace, runPods...),
 	})
 	if slices.ContainsFunc(e.Policies, refusesOthers) {
-		e.addByRBAC(Way{
+		e.addByRBAC(Finding{
 			Name: "debugging", Decision: 3,
 			Says:   "run commands in approved Pods, with the verb debug on Releases",
 			Grants: e.whoMay(e.Namespace, rights.To("debug", ourGroup, "releases")),
@@ -183,7 +170,7 @@ func (e *examination) examinePods() {
 	for _, policy := range e.Policies {
 		hasExceptions := len(policy.UnmanagedWorkloads.Except) > 0 || e.Now.Before(policy.AdoptionUntil)
 		if refusesOthers(policy) && hasExceptions {
-			e.addByRBAC(Way{
+			e.addByRBAC(Finding{
 				Name: "exceptions", Decision: 3,
 				Says:   "start the Pods that ApprovalPolicy " + policy.Name + " excepts or adopts, with their own configuration",
 				Grants: e.whoMay(e.Namespace, runPods...),
@@ -192,13 +179,13 @@ func (e *examination) examinePods() {
 		}
 		for _, program := range policy.Programs {
 			says := fmt.Sprintf("ApprovalPolicy %s trusts %s with %v", policy.Name, program.User, program.May)
-			e.ways = append(e.ways, Way{Name: "programs", State: StateTrusted, Says: says})
+			e.ways = append(e.ways, Finding{Name: "automation", State: StateInfo, Says: says})
 		}
 	}
 }
 
 func (e *examination) examineTraffic() {
-	e.addByRBAC(Way{
+	e.addByRBAC(Finding{
 		Name: "deletion", Decision: 6,
 		Says:   "delete a Release, and then use the names of its Services for any code",
 		Grants: e.whoMay(e.Namespace, rights.To("delete deletecollection", ourGroup, "releases"), rights.To("delete", "", "namespaces")),
@@ -207,7 +194,7 @@ func (e *examination) examineTraffic() {
 	for _, kind := range rulekinds.Routes {
 		writeRoutes = append(writeRoutes, rights.To(writeVerbs, kind.Group, kind.Resource))
 	}
-	e.addByRBAC(Way{
+	e.addByRBAC(Finding{
 		Name: "routes", Decision: 7,
 		Says:   "send users to any Service, by editing an Ingress or another route",
 		Grants: e.whoMay(e.Namespace, writeRoutes...),
@@ -223,8 +210,8 @@ func (e *examination) examineTraffic() {
 	for _, preview := range slices.Compact(previews) {
 		for _, route := range e.Routes {
 			if rulekinds.NamesService(&route, preview) {
-				e.ways = append(e.ways, Way{
-					Name: "preview", Decision: 7, State: StateOpen,
+				e.ways = append(e.ways, Finding{
+					Name: "preview", Decision: 7, State: StateWarn,
 					Says:   fmt.Sprintf("%s %s reaches unapproved versions through %s", route.GetKind(), route.GetName(), preview),
 					Remedy: "route to the Service of the Release instead, or let only testers reach this route",
 				})
@@ -235,35 +222,35 @@ func (e *examination) examineTraffic() {
 
 func (e *examination) examineCluster() {
 	inSystem := slices.Concat(e.whoMay(e.OperatorNamespace, useAccounts...), e.whoMay(metav1.NamespaceSystem, useAccounts...))
-	e.addByRBAC(Way{
+	e.addByRBAC(Finding{
 		Name:   "system namespaces",
 		Says:   "use the keys or the accounts in " + e.OperatorNamespace + " or kube-system",
 		Grants: withoutRepeats(inSystem),
 	})
-	e.addByRBAC(Way{
+	e.addByRBAC(Finding{
 		Name:   "escalation",
-		Says:   "gain any right in the namespace, with the verb bind or escalate",
+		Says:   "gain any permission in the namespace, with the verb bind or escalate",
 		Grants: e.whoMay(e.Namespace, rights.To("bind escalate", rbacv1.GroupName, "roles clusterroles")),
 	})
-	e.addByRBAC(Way{
-		Name: "policy owners", State: StateTrusted,
+	e.addByRBAC(Finding{
+		Name: "policy owners", State: StateInfo,
 		Says:   "change who has to approve",
 		Grants: e.whoMay("", rights.To(writeVerbs+" delete deletecollection", ourGroup, "approvalpolicies checktemplates")),
 	})
 
 	says := "act as any user, such as a controller of Kubernetes"
 	if e.Logins.TrustImpersonation() {
-		says += ". This cluster trusts an access proxy, so they can also vote in any name"
+		says += ". This cluster trusts an access proxy, so they can also approve in any name"
 	}
-	e.addByRBAC(Way{
-		Name: "impersonation", State: StateTrusted,
+	e.addByRBAC(Finding{
+		Name: "impersonation", State: StateInfo,
 		Says: says,
 		Grants: e.RBAC.WhoMay("",
 			rights.To("impersonate", "", "users groups"),
 			rights.To("impersonate:user-info", "authentication.k8s.io", "users groups")),
 	})
-	e.addByRBAC(Way{
-		Name: "administrators", Decision: 10, State: StateTrusted,
+	e.addByRBAC(Finding{
+		Name: "administrators", Decision: 10, State: StateInfo,
 		Says: "remove the admission policies, restore a backup, or act as a node",
 		Grants: slices.Concat(e.administrators, e.whoMay("",
 			rights.To(writeVerbs+" delete deletecollection", "admissionregistration.k8s.io",
@@ -286,9 +273,9 @@ func (e *examination) examineAccounts() {
 		}
 	}
 	if len(accounts) > 0 {
-		e.addByRBAC(Way{
+		e.addByRBAC(Finding{
 			Name:   "ServiceAccounts",
-			Says:   "use the rights that this list names for " + strings.Join(accounts, ", "),
+			Says:   "use the permissions that this report lists for " + strings.Join(accounts, ", "),
 			Grants: e.whoMay(e.Namespace, useAccounts...),
 		})
 	}
@@ -303,25 +290,36 @@ func withoutRepeats(grants []rights.Grant) (unique []rights.Grant) {
 	return unique
 }
 
-// listUnexamined names what neither the policies nor RBAC decide, and what the user is not allowed to read.
-func listUnexamined(g *Gate) []Way {
-	ways := []Way{
-		{Name: "pipelines", Decision: 1, Says: "who controls Git, builds, signing keys and the values that Helm stores"},
-		{Name: "people", Decision: 5, Says: "who is in a group, and who has two accounts"},
-		{Name: "other routes", Decision: 7, Says: "DNS, meshes, other kinds of routes, routes in other namespaces, and other Services"},
-		{Name: "addresses", Decision: 8, Says: "whether a Service with externalIPs, or a Pod with a hostPort or NET_RAW, can take traffic"},
-		{Name: "records", Decision: 9, Says: "who can reach etcd, and whether the bucket has an object lock"},
-		{Name: "other rights", Decision: 10, Says: "rights from a cloud or on nodes, and who can use ServiceAccounts of other namespaces"},
-		{Name: "adoption", Says: "what people change before the first promotion of a Release"},
-		{Name: "data", Says: "what Pods read at run time, such as volumes, databases and live configuration"},
+// listExceptions names the recorded ways to move traffic without an approval. They are part of the design, so they cause no warning.
+func listExceptions(g *Gate) []Finding {
+	var groups []string
+	for _, policy := range g.Policies {
+		if policy.BreakGlass != nil {
+			groups = append(groups, policy.BreakGlass.Groups...)
+		}
 	}
-	hidden := slices.Concat(g.HiddenRBAC, g.HiddenRoutes)
-	if g.PoliciesHidden {
-		hidden = append(hidden, "ApprovalPolicies")
+	slices.Sort(groups)
+	breakGlass := "In an emergency, a member of the policies' breakGlass groups" +
+		formatUnlessEmpty(wording.Few(slices.Compact(groups), othersShown), " (%s)") +
+		" can promote a change that they did not write. Another person must review it afterward"
+	if len(groups) == 0 && !g.PoliciesHidden {
+		breakGlass = "Emergency promotions are disabled, because no ApprovalPolicy of this namespace sets breakGlass"
 	}
-	if len(hidden) > 0 {
-		says := strings.Join(hidden, ", ") + ". To list them, you need ClusterRole auditor"
-		ways = append(ways, Way{Name: "hidden from you", Says: says})
+	return []Finding{
+		{Name: "break-glass", State: StateInfo, Says: breakGlass},
+		{Name: "rollback", State: StateInfo, Says: "The operator, or a user who can annotate the Release, can return to the previous revision"},
+		{Name: "reinstate", State: StateInfo, Says: "An approver or break-glass user who is not an author can reverse a rollback once"},
 	}
-	return ways
+}
+
+// unexamined names what neither the policies nor RBAC decide.
+var unexamined = []Finding{
+	{Name: "pipelines", Decision: 1, Says: "who controls Git, builds, signing keys and the values that Helm stores"},
+	{Name: "people", Decision: 5, Says: "who is in a group, and who has two accounts"},
+	{Name: "other routes", Decision: 7, Says: "DNS, meshes, other kinds of routes, routes in other namespaces, and other Services"},
+	{Name: "addresses", Decision: 8, Says: "whether a Service with externalIPs, or a Pod with a hostPort or NET_RAW, can take traffic"},
+	{Name: "audit trail", Decision: 9, Says: "who can reach etcd, and whether the bucket has an object lock"},
+	{Name: "other access", Decision: 10, Says: "cloud IAM, access to nodes, and who can use ServiceAccounts of other namespaces"},
+	{Name: "adoption", Says: "what people change before the first promotion of a Release"},
+	{Name: "data", Says: "what Pods read at run time, such as volumes, databases and live configuration"},
 }

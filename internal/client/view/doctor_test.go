@@ -1,0 +1,82 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package view
+
+import (
+	"strings"
+	"testing"
+	"unicode/utf8"
+
+	appsv1 "k8s.io/api/apps/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/countersign/countersign/api/v1alpha2"
+	"github.com/countersign/countersign/internal/approval"
+	"github.com/countersign/countersign/internal/client/rights"
+)
+
+// troubledGate has many findings, with names of a given length.
+func troubledGate(nameLength int) *Gate {
+	name := strings.Repeat("n", nameLength)
+	return &Gate{
+		Namespace: name, OperatorNamespace: name, Unlabeled: true,
+		Processes: []appsv1.Deployment{{ObjectMeta: metav1.ObjectMeta{Name: OperatorName, Namespace: name}}},
+		Policies: []approval.Policy{{
+			Name: name, Rules: []approval.Rule{{Groups: []string{name}}}, BreakGlass: &approval.BreakGlass{Groups: []string{name}},
+		}},
+		Releases:  []v1alpha2.Release{{}},
+		Endpoints: []Endpoints{{Release: name, Foreign: []ForeignEndpoint{{Service: name, Slice: name}}}},
+		Others:    &Others{Namespace: name, Names: []string{name, name}},
+		Records:   RecordStore{Size: 80, Limit: 100},
+	}
+}
+
+func TestDoctorFitsIn120Columns(t *testing.T) {
+	for nameLength := 1; nameLength <= 253; nameLength += 6 {
+		g := troubledGate(nameLength)
+		g.Releases[0].Status.Warnings = []string{strings.Repeat("größer ", 60) + strings.Repeat("\x1b", 80) + "\n  pass  forged END"}
+		c := CheckupOf(g)
+		c.Findings[0].Grants = []rights.Grant{{Subject: rights.Object{Kind: "Group", Name: g.Namespace}}}
+		text := c.Text(Style{})
+		for line := range strings.SplitSeq(text, "\n") {
+			if utf8.RuneCountInString(line) > 120 || strings.HasPrefix(line, "  pass  forged") {
+				t.Fatalf("with names of %d characters, doctor prints the line\n%s", nameLength, line)
+			}
+		}
+		if strings.Count(text, "größer") != 60 || !strings.Contains(text, "END") {
+			t.Fatalf("a part of the message is lost:\n%s", text)
+		}
+	}
+}
+
+func TestAWrappedCommandStillWorks(t *testing.T) {
+	const command = "kubectl create rolebinding approvers -n shop --clusterrole=release-approver --group=qa"
+	lines := Finding{Command: command}.lines(40)
+	inShell := strings.ReplaceAll(strings.Join(lines, "\n"), "\\\n", "")
+	if strings.Contains(inShell, "\n") || strings.Join(strings.Fields(inShell), " ") != command || len(lines) < 3 {
+		t.Errorf("the lines are %q", lines)
+	}
+}
+
+func TestEachWarningOfDoctorHasARemedy(t *testing.T) {
+	withoutPermissions := &Gate{
+		PoliciesHidden: true, HiddenRBAC: []string{"rolebindings"},
+		Unread: map[string]string{GuardProcesses: "x", GuardSelfTest: "x", GuardPodSecurity: "x"},
+	}
+	for _, g := range []*Gate{troubledGate(4), withoutPermissions, {}} {
+		for _, f := range CheckupOf(g).Findings {
+			needsRemedy := f.State == StateFail || f.State == StateWarn
+			if needsRemedy && f.Remedy == "" {
+				t.Errorf("%+v has no remedy", f)
+			}
+		}
+	}
+}
+
+func TestDoctorWarnsIfItCannotListRoutes(t *testing.T) {
+	visible := CheckupOf(&Gate{}).Count(StateWarn)
+	if hidden := CheckupOf(&Gate{HiddenRoutes: []string{"ingresses"}}).Count(StateWarn); hidden != visible+1 {
+		t.Errorf("doctor has %d warnings, and %d if it can list routes", hidden, visible)
+	}
+}
