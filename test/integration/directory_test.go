@@ -154,7 +154,7 @@ func TestAJobListsFourHundredPeople(t *testing.T) {
 	} {
 		change := v1alpha2.Change{Authors: []string{c.author}, Reviewers: []string{c.reviewer}}
 		teams := map[string][]string{"github:acme/developers": change.Reviewers}
-		got := approval.CountReviews(approval.Applicable(all, "app-shop"), []v1alpha2.Change{change}, teams)
+		got := approval.CountReviews(approval.Applicable(all, "app-shop"), []v1alpha2.Change{change}, teams, nil)
 		if (len(got.Rules) == 1) != (c.problem == "") || !strings.Contains(got.Problem, c.problem) {
 			t.Errorf("%s reviews %s: the review meets %v: %s", c.reviewer, c.author, got.Rules, got.Problem)
 		}

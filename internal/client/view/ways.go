@@ -307,7 +307,7 @@ func listExceptions(g *Gate) []Finding {
 	}
 	return []Finding{
 		{Name: "break-glass", State: StateInfo, Says: breakGlass},
-		{Name: "rollback", State: StateInfo, Says: "The operator, or a user who can annotate the Release, can return to the previous revision"},
+		{Name: "rollback", State: StateInfo, Says: "The operator, or a user who can annotate the Release, can restore the previous revision"},
 		{Name: "reinstate", State: StateInfo, Says: "An approver or break-glass user who is not an author can reverse a rollback once"},
 	}
 }
