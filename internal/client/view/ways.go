@@ -305,9 +305,10 @@ func listExceptions(g *Gate) []Finding {
 	if len(groups) == 0 && !g.PoliciesHidden {
 		breakGlass = "Emergency promotions are disabled, because no ApprovalPolicy of this namespace sets breakGlass"
 	}
+	const rollback = "The operator, or a user who can annotate the Release, can restore the previous revision"
 	return []Finding{
 		{Name: "break-glass", State: StateInfo, Says: breakGlass},
-		{Name: "rollback", State: StateInfo, Says: "The operator, or a user who can annotate the Release, can restore the previous revision"},
+		{Name: "rollback", State: StateInfo, Says: rollback},
 		{Name: "reinstate", State: StateInfo, Says: "An approver or break-glass user who is not an author can reverse a rollback once"},
 	}
 }
