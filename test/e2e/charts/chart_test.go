@@ -166,7 +166,24 @@ func (c *chart) deriveState(ctx context.Context, from state, settings ...string)
 		return nil, err
 	}
 	s.release, err = scaffold.Write(s.manifests, s.options)
+	if c.regulated && !c.hasExceptions {
+		s.release = withProposedJobs(s.release)
+	}
 	return s, err
+}
+
+var proposedJob = regexp.MustCompile(`(?m)^#   (- \{name: .*jobRef.*\})$`)
+
+// withProposedJobs follows the comments in which init proposes ordinary Jobs. A team has to do that if its policy denies their Pods.
+func withProposedJobs(release string) string {
+	const field = "  prePromotionJobs:\n"
+	for _, match := range slices.Backward(proposedJob.FindAllStringSubmatch(release, -1)) {
+		if !strings.Contains(release, "\n"+field) {
+			release += field
+		}
+		release = strings.Replace(release, "\n"+field, "\n"+field+"  "+match[1]+"\n", 1)
+	}
+	return release
 }
 
 // markRandomJobs does what a comment of init asks people to do. One rendering cannot show that shop-migrate-xkcde has a random end.
