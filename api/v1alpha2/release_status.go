@@ -947,15 +947,21 @@ func (n ObjectName) String() string { return n.Kind + " " + n.Name }
 type ReviewStatus struct {
 	// approvers says whose approvals are missing. Unset if none is.
 	// +optional
+	// +kubebuilder:validation:MaxLength=1024
 	Approvers string `json:"approvers,omitempty"`
 	// summary has the warnings, and then the changes to the active revision. It has no values except images.
 	// +listType=atomic
+	// +kubebuilder:validation:MaxItems=32
+	// +kubebuilder:validation:items:MaxLength=512
 	Summary []string `json:"summary"`
 	// toApprove is the kubectl command that approves the candidate.
+	// +kubebuilder:validation:MaxLength=512
 	ToApprove string `json:"toApprove"`
 	// toReject is the kubectl command that rejects the candidate.
+	// +kubebuilder:validation:MaxLength=512
 	ToReject string `json:"toReject"`
 	// toSeeFullDiff is a Bash command that prints all changes, with their values.
+	// +kubebuilder:validation:MaxLength=8192
 	ToSeeFullDiff string `json:"toSeeFullDiff"`
 }
 

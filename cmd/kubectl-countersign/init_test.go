@@ -52,7 +52,7 @@ func helmSecret(t *testing.T, status, deployment string) *corev1.Secret {
 
 func TestInit(t *testing.T) {
 	s := sit(t, []client.Object{helmSecret(t, "failed", "broken"), helmSecret(t, "deployed", "web")})
-	s.wants(t, nil, "init shop", true, "{name: web, strategy: InPlace}", "jobRef: {name: migrate}")
+	s.wants(t, nil, "init shop", true, "{name: web, strategy: InPlace}", "jobRef: {name: migrate, optional: true}")
 	s.wants(t, nil, "init wiki", false, "no deployed Helm release wiki")
 	s.wants(t, strings.NewReader(deploymentManifest("api")), "init -f - --name store", true, "name: store", "{name: api, ")
 	s.wants(t, nil, "init", false, "either a Helm release or a file")

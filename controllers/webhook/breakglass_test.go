@@ -23,8 +23,8 @@ const (
 	reviewReceipt     = v1alpha2.ReviewReceiptPrefix
 	erin              = "erin@corp"
 	inc               = candidate + ";INC-1;checkout is down"
-	breakGlassRun     = "kubectl countersign break-glass shop -n shop --ticket TICKET --reason REASON"
-	reviewRun         = "kubectl countersign review shop -n shop"
+	breakGlassRun     = "kubectl annotate release shop -n shop --overwrite break-glass.countersign.dev/$USER='DIGEST;TICKET;REASON'"
+	reviewRun         = "kubectl annotate release shop -n shop --overwrite reviews.countersign.dev/$USER='ID;VERDICT;COMMENT'"
 	onCallGroup       = "oidc:sre-oncall"
 )
 

@@ -5,6 +5,7 @@ package webhook
 
 import (
 	"context"
+	"regexp"
 	"slices"
 	"time"
 
@@ -187,7 +188,7 @@ func (w *Webhook) checkCommand(ctx context.Context, r *request, cmd command, val
 		mayMeanReinstate := cmd.key == v1alpha2.RollbackAnnotation || cmd.key == v1alpha2.RetryAnnotation
 		if mayMeanReinstate && r.old.Status.RolledBack.MayBeReinstated(w.Now()) {
 			return refuse("Request", "%s\nIf the last rollback was a mistake, reinstate that version: %s",
-				whyNot, r.kubectlAnnotate(v1alpha2.ReinstateAnnotation+"="+r.old.Status.RolledBack.Digest))
+				whyNot, r.commandFor(v1alpha2.ReinstateAnnotation, r.old.Status.RolledBack.Digest))
 		}
 		return refuse("Request", "%s\nDetails: %s", whyNot, r.kubectlDescribe())
 	}
@@ -207,7 +208,14 @@ func (w *Webhook) checkCommand(ctx context.Context, r *request, cmd command, val
 		return nil
 	}
 	return refuse("Request", "Your request does not match the current state of Release %s (%s).%s\n"+
-		"Check the Release. If you still want this, run: %s", r.new.Name, cmd.key, cmd.formHint, r.kubectlAnnotate(cmd.key+"="+validValue))
+		"Check the Release. If you still want this, run: %s", r.new.Name, cmd.key, cmd.formHint, r.commandFor(cmd.key, validValue))
+}
+
+var anyDigest = regexp.MustCompile(`sha256:[0-9a-f]{64}`)
+
+// commandFor has a placeholder for the digest, so that a pasted command cannot affect a revision that its user has not seen.
+func (r *request) commandFor(key, validValue string) string {
+	return r.kubectlAnnotate(key + "=" + anyDigest.ReplaceAllString(validValue, "DIGEST"))
 }
 
 // checkEligibility is for the commands that overrule the safety net. It refuses authors, and people whom no policy names.

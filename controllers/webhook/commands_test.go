@@ -99,23 +99,23 @@ func TestRollbackRequest(t *testing.T) {
 			want: map[string]string{v1alpha2.RollbackAnnotation: "-", rollbackBy: "-"}},
 		"stays": {reason: "an old command does not prevent other changes", was: asked(t), change: notes("example.com/x", "y"), want: map[string]string{v1alpha2.RollbackAnnotation: "=", rollbackBy: "="}},
 		"other content": {reason: "a late command must not affect a newer revision", was: canRollBack(t), change: notes(v1alpha2.RollbackAnnotation, "sha256:x"),
-			refused: "Request", says: []string{"does not match the current state of Release shop", "kubectl countersign rollback shop -n shop"}},
+			refused: "Request", says: []string{"does not match the current state of Release shop", "kubectl annotate release shop -n shop --overwrite countersign.dev/rollback=DIGEST"}},
 		"irreversible": {reason: "the value has to say irreversible", was: canRollBack(t, func(rel *v1alpha2.Release) { rel.Status.Active.Irreversible = true }), change: notes(v1alpha2.RollbackAnnotation, served),
-			refused: "Request", says: []string{"kubectl countersign rollback shop -n shop --irreversible"}},
+			refused: "Request", says: []string{"kubectl annotate release shop -n shop --overwrite countersign.dev/rollback=irreversible:DIGEST"}},
 		"irreversible, said": {reason: "people can roll back an irreversible revision if they say so", was: canRollBack(t, func(rel *v1alpha2.Release) { rel.Status.Active.Irreversible = true }),
 			change: notes(v1alpha2.RollbackAnnotation, "irreversible:"+served), want: map[string]string{rollbackBy: qa}},
 		"nothing kept": {reason: "the message says what to do instead", was: canRollBack(t, func(rel *v1alpha2.Release) { rel.Status.Previous = nil }), change: notes(v1alpha2.RollbackAnnotation, served),
 			refused: "Request", says: []string{"has no earlier revision to restore", "kubectl describe release"}},
 		"to what is kept": {warns: "has no Pods any more", reason: "a stored revision can be restored without a running Deployment", was: onlyStored(t, false), change: notes(v1alpha2.RollbackAnnotation, served), want: map[string]string{rollbackBy: qa}},
 		"with a target": {reason: "a request cannot choose its target", was: onlyStored(t, false), change: notes(v1alpha2.RollbackAnnotation, served+"/"+another),
-			refused: "Request", says: []string{"kubectl countersign rollback shop -n shop"}},
+			refused: "Request", says: []string{"kubectl annotate release shop -n shop --overwrite countersign.dev/rollback=DIGEST"}},
 		"two steps": {reason: "only the revision that the last promotion replaced is free", was: onlyStored(t, false), change: notes(v1alpha2.RollbackAnnotation, another),
 			refused: "Request", says: []string{"Older revisions must pass the gate again, or need break-glass"}},
 		"to an unhealthy revision": {reason: "a person's request is carried out, with a warning", was: canRollBack(t, func(rel *v1alpha2.Release) { rel.Status.Previous.Unhealthy = "check smoke fails" }),
 			change: notes(v1alpha2.RollbackAnnotation, served), want: map[string]string{rollbackBy: qa}, warns: "the previous revision is not healthy: check smoke fails"},
 		"to what is kept, from other content": {reason: "a late command must not affect a newer revision", was: onlyStored(t, false), change: notes(v1alpha2.RollbackAnnotation, earlier), refused: "Request"},
 		"past what is irreversible": {reason: "the value has to say irreversible", was: onlyStored(t, true), change: notes(v1alpha2.RollbackAnnotation, served),
-			refused: "Request", says: []string{"kubectl countersign rollback shop -n shop --irreversible"}},
+			refused: "Request", says: []string{"kubectl annotate release shop -n shop --overwrite countersign.dev/rollback=irreversible:DIGEST"}},
 		"past what is irreversible, said": {warns: "has no Pods any more", reason: "people can roll back an irreversible revision if they say so", was: onlyStored(t, true), change: notes(v1alpha2.RollbackAnnotation, "irreversible:"+served), want: map[string]string{rollbackBy: qa}},
 		"nothing active": {reason: "the message says why", was: canRollBack(t, func(rel *v1alpha2.Release) { rel.Status.Active = nil }), change: notes(v1alpha2.RollbackAnnotation, served),
 			refused: "Request", says: []string{"it has no active revision"}},
@@ -143,9 +143,9 @@ func TestAbortAndRetryRequests(t *testing.T) {
 		"abort":           {reason: "users who can write the Release can give commands", was: canRollBack(t), change: abort, want: stamped(v1alpha2.AbortAnnotation)},
 		"abort by number": {reason: "before there is a digest, the revision number is used", was: unnamed(t), change: notes(v1alpha2.AbortAnnotation, "7"), want: stamped(v1alpha2.AbortAnnotation)},
 		"abort another number": {reason: "a late command must not affect a newer revision", was: unnamed(t), change: notes(v1alpha2.AbortAnnotation, "6"),
-			refused: "Request", says: []string{"kubectl countersign abort shop -n shop"}},
+			refused: "Request", says: []string{"kubectl annotate release shop -n shop --overwrite countersign.dev/abort="}},
 		"abort other content": {reason: "a late command must not affect a newer revision", was: canRollBack(t), change: notes(v1alpha2.AbortAnnotation, served),
-			refused: "Request", says: []string{"kubectl countersign abort shop -n shop"}},
+			refused: "Request", says: []string{"kubectl annotate release shop -n shop --overwrite countersign.dev/abort="}},
 		"abort nothing":        {reason: "the message says what to do instead", was: none(t), change: abort, refused: "Request", says: []string{"You cannot abort Release shop, because it has no candidate", v1alpha2.RollbackAnnotation}},
 		"abort twice":          {reason: "the message says why", was: halted(t, v1alpha2.ReasonCheckFailed), change: abort, refused: "Request", says: []string{"its candidate has already stopped:\n- it is said why"}},
 		"retry after a check":  {reason: "the revision may still be good", was: halted(t, v1alpha2.ReasonCheckFailed), change: retry, want: stamped(v1alpha2.RetryAnnotation)},
@@ -155,12 +155,12 @@ func TestAbortAndRetryRequests(t *testing.T) {
 		"retry what goes on":   {reason: "nothing failed", was: canRollBack(t), change: retry, refused: "Request", says: []string{"its candidate has not failed", "withdraw"}},
 		"retry nothing":        {reason: "the message says what to do instead", was: none(t), change: retry, refused: "Request", says: []string{"You cannot retry Release shop, because it has no candidate"}},
 		"retry of other content": {reason: "a late command must not affect a newer revision", was: halted(t, v1alpha2.ReasonAborted), change: notes(v1alpha2.RetryAnnotation, served),
-			refused: "Request", says: []string{"kubectl countersign retry shop -n shop"}},
+			refused: "Request", says: []string{"kubectl annotate release shop -n shop --overwrite countersign.dev/retry="}},
 	})
 }
 
 func TestUndoRequest(t *testing.T) {
-	const undoBy, command = v1alpha2.ReinstateAnnotation + v1alpha2.RequesterSuffix, ": kubectl countersign reinstate shop -n shop"
+	const undoBy, command = v1alpha2.ReinstateAnnotation + v1alpha2.RequesterSuffix, ": kubectl annotate release shop -n shop --overwrite countersign.dev/reinstate=DIGEST"
 	rolledBack := func(change func(*v1alpha2.ReleaseStatus)) *v1alpha2.Release {
 		rel := onlyStored(t, false)
 		notes(v1alpha2.RollbackAnnotation, candidate, rollbackBy, "erin@corp")(rel)
@@ -225,16 +225,16 @@ func TestRestartRequest(t *testing.T) {
 		"once more":         {reason: "the next restart needs a larger number", was: after(41), change: restart("/42"), want: by},
 		"the largest":       {reason: "larger numbers are left", was: after(41), change: restart("/10000000040"), want: by},
 		"the time after it": {reason: "larger numbers are left", was: after(9999999999), change: restart("/10000000000"), want: by},
-		"the same":          refused("the restart with this number is done", after(41), restart("/41"), form, "kubectl countersign restart shop -n shop"),
-		"a smaller one":     refused("the restart with this number is done", after(41), restart("/5"), "kubectl countersign restart shop -n shop"),
-		"no number":         refused("the message says what to write", canRollBack(t), restart(""), form, "kubectl countersign restart shop -n shop"),
+		"the same":          refused("the restart with this number is done", after(41), restart("/41"), form, "kubectl annotate release shop -n shop --overwrite countersign.dev/restart=DIGEST"),
+		"a smaller one":     refused("the restart with this number is done", after(41), restart("/5"), "kubectl annotate release shop -n shop --overwrite countersign.dev/restart=DIGEST"),
+		"no number":         refused("the message says what to write", canRollBack(t), restart(""), form, "kubectl annotate release shop -n shop --overwrite countersign.dev/restart=DIGEST"),
 		"a word":            refused("the message says what to write", canRollBack(t), restart("/now"), form),
 		"padded":            refused("a number has no leading zeros", canRollBack(t), restart("/01"), form),
 		"two numbers":       refused("the message says what to write", canRollBack(t), restart("/1/2"), form),
 		"too long":          refused("the number is too long to store", canRollBack(t), restart("/1000000000000000000"), form),
-		"other content":     refused("a late command must not affect a newer revision", canRollBack(t), notes(v1alpha2.RestartAnnotation, candidate+"/1"), "kubectl countersign restart shop -n shop"),
+		"other content":     refused("a late command must not affect a newer revision", canRollBack(t), notes(v1alpha2.RestartAnnotation, candidate+"/1"), "kubectl annotate release shop -n shop --overwrite countersign.dev/restart=DIGEST"),
 		"nothing serves":    refused("the message says why", canRollBack(t, func(rel *v1alpha2.Release) { rel.Status.Active = nil }), restart("/1"), "You cannot restart Release shop yet", "kubectl describe release"),
-		"sec/96 too large":  refused("no larger number would be left", after(41), restart("/10000000041"), form, "kubectl countersign restart shop -n shop"),
+		"sec/96 too large":  refused("no larger number would be left", after(41), restart("/10000000041"), form, "kubectl annotate release shop -n shop --overwrite countersign.dev/restart=DIGEST"),
 	})
 }
 

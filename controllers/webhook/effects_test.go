@@ -76,7 +76,7 @@ func TestEffectOfAWrite(t *testing.T) {
 		rel.Namespace = "shop"
 		rel.Status.Active = &v1alpha2.ActiveStatus{RevisionStatus: v1alpha2.RevisionStatus{Version: "v2", SpecHash: "v2"}}
 		rel.Status.Previous = &v1alpha2.PreviousStatus{RevisionStatus: v1alpha2.RevisionStatus{Version: "v1", SpecHash: "v1"}}
-		policy := v1alpha2.ApprovalPolicy{Spec: v1alpha2.ApprovalPolicySpec{
+		policy := v1alpha2.ApprovalPolicy{ObjectMeta: metav1.ObjectMeta{Name: "prod"}, Spec: v1alpha2.ApprovalPolicySpec{
 			Namespaces: []string{"shop"},
 			Rules:      []v1alpha2.ApprovalRule{{Name: "qa", RequiredApprovals: 1, Groups: []string{"qa"}}},
 		}}
@@ -86,6 +86,15 @@ func TestEffectOfAWrite(t *testing.T) {
 		if text := strings.Join(got, ""); !strings.HasPrefix(text, c.want) || len(got) != min(1, len(c.want)) {
 			t.Errorf("%s: got %q, want %q", name, got, c.want)
 		}
+	}
+}
+
+func TestAnotherChangeWithARolledBackImageSaysSoFirst(t *testing.T) {
+	rel := manifest()
+	rel.Status.Setbacks = []v1alpha2.Setback{{Kind: v1alpha2.SetbackRollback, By: "mallory", Reason: "it charges twice", Images: []string{"shop:v2"}}}
+	got := warnIfNotServing(rel, nil, func(*v1alpha2.RevisionStatus) bool { return false }, "shop:v2")
+	if want := "Has image shop:v2, which mallory rolled back: “it charges twice”"; len(got) != 2 || got[0] != want {
+		t.Errorf("got %q, want it to begin with %q", got, want)
 	}
 }
 

@@ -142,7 +142,7 @@ func (w *Webhook) checkOnlyVotesOrMayUpdate(ctx context.Context, r *request) err
 	if err != nil || allowed {
 		return err
 	}
-	if !r.revisionChanged && !isApply(r.req) { // Approvers often guess the annotation, and must not become authors for that.
+	if !r.specChanged && !isApply(r.req) { // Approvers often guess the annotation, and must not become authors for that.
 		return refuse("Role", "You can only approve, reject or pause Release %s, and this request does none of that.\n%s",
 			r.new.Name, r.explainVoteSyntax())
 	}

@@ -22,7 +22,7 @@ func TestResumingASourceSaysHowToRestart(t *testing.T) {
 	response := (&DeploymentWebhook{OperatorUser: "operator"}).Handle(t.Context(), admission.Request{AdmissionRequest: admissionv1.AdmissionRequest{
 		Operation: admissionv1.Update, Namespace: "prod", Name: "web", OldObject: runtime.RawExtension{Raw: encoded(t, d)}, Object: resumed,
 	}})
-	if want := "kubectl countersign rollback shop -n prod. To restart its Pods: kubectl countersign restart shop -n prod"; len(response.Warnings) != 1 || !strings.HasSuffix(response.Warnings[0], want) {
-		t.Errorf("the warnings are %q, want one that ends with %q", response.Warnings, want)
+	if want := "kubectl rollout restart deployment -n prod -l countersign.dev/release=shop. A restart keeps"; len(response.Warnings) != 1 || !strings.Contains(response.Warnings[0], want) {
+		t.Errorf("the warnings are %q, want one with %q", response.Warnings, want)
 	}
 }

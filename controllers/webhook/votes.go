@@ -53,8 +53,8 @@ func (w *Webhook) admitVote(ctx context.Context, r *request, s *receipt.Statemen
 
 // explainVoteSyntax has no digest, because people paste such commands, and would approve a revision that they have never seen.
 func (r *request) explainVoteSyntax() string {
-	return fmt.Sprintf("To approve: %s\nThe changes and the full digest are under Review in: %s",
-		wording.VoteCommand(r.new, "DIGEST"), r.kubectlDescribe())
+	return fmt.Sprintf("To approve, read the changes and the digest in %s, and then run: %s",
+		r.kubectlDescribe(), wording.VoteCommand(r.new, "DIGEST"))
 }
 
 // guessesApproval reports whether a user adds an annotation such as approved=true by hand.

@@ -93,7 +93,6 @@ func (w *DeploymentWebhook) warnOfSource(
 	warnings := templateWarnings(rel, rel, before, after, policies)
 	warnings = append(warnings, ambiguousStepWarnings(rel, sent)...)
 	warnings = append(warnings, returningClaimWarnings(rel, sent)...)
-	warnings = append(warnings, keptObjectWarnings(rel, before, after)...)
 
 	ref := v1alpha2.ConfigRef{Kind: cmp.Or(v1alpha2.ConfigKind(req.Kind.Kind), v1alpha2.Deployment), Name: req.Name}
 	return append(warnings, warnIfNotServing(rel, policies, hasSource(sent, ref), imageref.All(after, nil)...)...), nil
@@ -105,6 +104,7 @@ func templateWarnings(old, rel *v1alpha2.Release, before, spec resolved.Spec, po
 	warnings := slices.Concat(
 		podSecurityWarnings(rel, spec, policies),
 		imageTagWarnings(rel, spec, policies),
+		keptObjectWarnings(cmp.Or(old, &v1alpha2.Release{}), before, spec),
 	)
 	earlier := findings.Input{Annotations: ptr.Deref(old, v1alpha2.Release{}).Annotations, Spec: before, Policies: policies}
 	for _, finding := range findings.Introduced(earlier, findings.Input{Annotations: rel.Annotations, Spec: spec, Policies: policies}) {

@@ -41,7 +41,7 @@ func TestAbort(t *testing.T) {
 			w.wantsActions()
 			w.wantsTraffic(blue)
 			w.wantsNotice("ReleaseHalted")
-			w.wantsStalled(v1alpha2.ReasonAborted, "olga aborted the release. Apply a fixed template, or retry: kubectl countersign retry shop -n prod")
+			w.wantsStalled(v1alpha2.ReasonAborted, "olga aborted the release. Apply a fixed template, or retry: kubectl annotate release shop -n prod --overwrite countersign.dev/retry=")
 			w.wantsWaiting("a new version or a retry (aborted)")
 			w.approve("bob")
 			w.run()
@@ -54,7 +54,7 @@ func TestAbort(t *testing.T) {
 			w.run()
 			w.ask(v1alpha2.AbortAnnotation, "2", "olga")
 			w.run()
-			w.wantsStalled(v1alpha2.ReasonAborted, "kubectl countersign retry shop -n prod")
+			w.wantsStalled(v1alpha2.ReasonAborted, "kubectl annotate release shop -n prod --overwrite countersign.dev/retry=")
 		},
 		"a request by revision number still applies once there is a digest": func(t *testing.T) {
 			w := awaiting(t)
@@ -159,7 +159,7 @@ func TestRetry(t *testing.T) {
 		w.edit("v2")
 		w.outcomes["smoke"] = v1alpha2.CheckFailed
 		w.run()
-		w.wantsStalled(v1alpha2.ReasonCheckFailed, "or retry: kubectl countersign retry shop -n prod")
+		w.wantsStalled(v1alpha2.ReasonCheckFailed, "or retry: kubectl annotate release shop -n prod --overwrite countersign.dev/retry=")
 		w.outcomes["smoke"], w.did, w.reported = v1alpha2.CheckPassed, nil, nil
 		return w
 	}

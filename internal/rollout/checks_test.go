@@ -67,7 +67,7 @@ func TestChecks(t *testing.T) {
 			w.wants(v1alpha2.PhaseTesting)
 			w.pass(600 * time.Second)
 			w.wants(v1alpha2.PhaseFailed)
-			w.wantsStalled(v1alpha2.ReasonProgressDeadlineExceeded, "or retry: kubectl countersign retry shop -n prod")
+			w.wantsStalled(v1alpha2.ReasonProgressDeadlineExceeded, "or retry: kubectl annotate release shop -n prod --overwrite countersign.dev/retry=")
 		},
 		"a check that fails during the vote halts the candidate": func(t *testing.T) {
 			w := stable(t, withChecks)

@@ -43,7 +43,7 @@ func TestIrreversible(t *testing.T) {
 			w.colors[green].missing = 3
 			w.run()
 			w.wantsTraffic(green)
-			w.wantsStalled(v1alpha2.ReasonIrreversible, "Apply a fixed template, or roll back: kubectl countersign rollback shop -n prod --irreversible")
+			w.wantsStalled(v1alpha2.ReasonIrreversible, "Apply a fixed template, or roll back: kubectl annotate release shop -n prod --overwrite countersign.dev/rollback=irreversible:sha256:")
 			w.pass(2 * time.Hour)
 			w.wantsTraffic(green)
 			w.wants(v1alpha2.PhaseObserving)

@@ -204,7 +204,7 @@ func TestRollback(t *testing.T) {
 			w.run()
 			w.wantsTraffic(blue)
 			w.wantsActions()
-			w.wantsStalled(v1alpha2.ReasonRollbackImpossible, "reinstate it: kubectl countersign reinstate shop -n prod")
+			w.wantsStalled(v1alpha2.ReasonRollbackImpossible, "reinstate it: kubectl annotate release shop -n prod --overwrite countersign.dev/reinstate=")
 			w.pass(600 * time.Second)
 			w.wantsTraffic(blue)
 		},

@@ -724,7 +724,7 @@ func TestOnCallSeesWhatToDo(t *testing.T) {
 			w.colors[green].waiting, w.colors[green].trouble = true, "its Pod cannot be scheduled"
 			w.run()
 			w.wantsTraffic(green)
-			w.wantsStalled(v1alpha2.ReasonUnavailable, "To roll back now: kubectl countersign rollback shop -n prod")
+			w.wantsStalled(v1alpha2.ReasonUnavailable, "To roll back now: kubectl annotate release shop -n prod --overwrite countersign.dev/rollback=")
 		},
 		"a quota limits the active revision": func(t *testing.T) {
 			w := secondObserved(t)

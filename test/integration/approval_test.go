@@ -48,7 +48,7 @@ func (s *shop) forbiddenVotes(t *testing.T, digest string) {
 	})
 	t.Run("sec/240 the refusal of a stale vote approves nothing", func(t *testing.T) {
 		err := s.TryApprove(t, "alice", digestTwo)
-		framework.ExpectDenied(t, "another digest", err, "kubectl countersign diff shop -n "+s.Namespace)
+		framework.ExpectDenied(t, "another digest", err, "kubectl describe release shop -n "+s.Namespace)
 		if got := text(err); strings.Contains(got, digest[:19]) || strings.Contains(got, "kubectl annotate") {
 			t.Errorf("the refusal helps to approve without a review: %s", got)
 		}

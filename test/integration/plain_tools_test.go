@@ -253,7 +253,9 @@ spec:
 `
 
 func waitsForJob(name string) func(*v1alpha2.Release) bool {
-	return func(r *v1alpha2.Release) bool { return strings.Contains(r.Status.WaitingFor, "Job "+name+" to be created") }
+	return func(r *v1alpha2.Release) bool {
+		return strings.Contains(r.Status.WaitingFor, "Job "+name+" to be created")
+	}
 }
 
 // awaitInSummary waits until approvers read a text in kubectl describe.
@@ -318,4 +320,29 @@ spec: {restartPolicy: Never, containers: [{name: test, image: "countersign.local
 	s.deploy(t, "--set=tag=v2")
 	s.awaitInSummary(t, "Job migrate-v2 has already run, without an approval")
 	s.says(t, "dev", "kubectl create --dry-run=server -f - <<'END'\n"+smokeTest+"END", true, "reaches the active version")
+}
+
+func TestHelmPrunesAServiceAccountOnlyAfterThePromotion(t *testing.T) {
+	sharedPool.join(t)
+	chart := strings.NewReplacer(
+		"apiVersion: v1\nkind: ServiceAccount\nmetadata: {name: shop}", "apiVersion: v1\nkind: ServiceAccount\nmetadata: {name: shop-{{ .Values.tag }}}",
+		"serviceAccountName: shop", "serviceAccountName: shop-{{ .Values.tag }}",
+	).Replace(shopChart)
+	s := openHelmShop(t, chart)
+	s.ship(t, "--set=tag=v1")
+	awaitAccount := func(what, want string) {
+		t.Helper()
+		framework.Eventually(t, what, func() error {
+			if out, _ := s.shell(t, "dev", "kubectl get serviceaccount shop-v1 -o yaml"); !strings.Contains(out, want) {
+				return fmt.Errorf("got %s", out)
+			}
+			return nil
+		})
+	}
+	awaitAccount("the ServiceAccount has its mark", "helm.sh/resource-policy: keep")
+
+	_, digest := s.deploy(t, "--set=tag=v2")
+	s.says(t, "dev", "kubectl get serviceaccount shop-v1", true)
+	s.PromoteCandidate(t, digest)
+	awaitAccount("the operator has pruned the ServiceAccount", "NotFound")
 }

@@ -79,7 +79,7 @@ func recordRules() []rule {
 		},
 		admitted: []attempt{{what: "another annotation", who: "dev", on: "releases/shop", change: annotate("example.com/team", "till")}},
 	}, {
-		says: "You may only vote on Release ",
+		says: "You can only approve, reject or pause Release ",
 		refused: []attempt{
 			{what: "an approver changes the spec", who: "approver", on: "releases/shop", change: all(image("v2"), stamp(email("approver"), dev)), not: []string{"update"}},
 			{what: "an approver changes replicas", who: "approver", on: "releases/shop",

@@ -25,7 +25,7 @@ func TestRestart(t *testing.T) {
 	s.AwaitStable(t)
 	before, template := s.pods(t, "blue"), s.templateOf(t, "blue")
 	framework.ExpectDenied(t, "a restart with a word as its number", s.TryAnnotate(t, "dev", v1alpha2.RestartAnnotation, digest+"/now"),
-		"kubectl countersign restart shop -n "+s.Namespace)
+		"countersign.dev/restart=DIGEST/")
 	framework.ExpectDenied(t, "an annotation in spec.template",
 		s.TryApply(t, "dev", s.manifest(t, "v1", restarts(v1alpha2.RestartsAnnotation, "1"))), "remove it")
 	s.Annotate(t, "dev", v1alpha2.RestartAnnotation, digest+"/1796000000")

@@ -86,7 +86,7 @@ func TestUndo(t *testing.T) {
 		s.Await(t, "the candidate is halted", func(r *v1alpha2.Release) bool { return r.Status.Phase.IsHalted() })
 	}
 	rollBack()
-	framework.ExpectDenied(t, "a retry", s.TryAnnotate(t, "dev", v1alpha2.RetryAnnotation, second), "kubectl countersign reinstate shop")
+	framework.ExpectDenied(t, "a retry", s.TryAnnotate(t, "dev", v1alpha2.RetryAnnotation, second), "countersign.dev/reinstate=DIGEST")
 	framework.ExpectDenied(t, "an undo by the author", s.TryAnnotate(t, "dev", v1alpha2.ReinstateAnnotation, second),
 		"is an author of the revision")
 	framework.ExpectDenied(t, "an undo by another developer", s.TryAnnotate(t, "dana", v1alpha2.ReinstateAnnotation, second), "may neither approve")

@@ -134,6 +134,8 @@ func (s team) versionsInLogs(t *testing.T, p *pluginCommand, flag string) []stri
 	return sets.List(tags)
 }
 
+const doesNotServe = "This change does not serve yet: Release shop still serves v1"
+
 func TestTheTeamsToolsTellTheTruth(t *testing.T) {
 	exclusivePool.join(t)
 	s := openTeam(t)
@@ -142,20 +144,20 @@ func TestTheTeamsToolsTellTheTruth(t *testing.T) {
 		s.Apply(t, "dev", s.deployment(t, "shop", "v2",
 			set("spec.template.metadata.annotations", fieldsOf{"local.countersign.dev/unready": "true"})))
 		s.Apply(t, "dev", s.deployment(t, "mail", "v2"))
-		s.heard.wants(t, "makes it a candidate, which needs at least 2 approvals")
+		s.heard.wants(t, doesNotServe, doesNotServe)
 		framework.Eventually(t, "logs selects the Pod that does not become ready", func() error {
 			if got := s.versionsInLogs(t, p, "--candidate"); !slices.Equal(got, []string{"v2"}) {
 				return fmt.Errorf("got %v", got)
 			}
 			return nil
 		})
-		if succeeded, message := s.awaitRollout(t); succeeded || !strings.Contains(message, "Users get v1, and this template is halted (not ready in time)") {
+		if succeeded, message := s.awaitRollout(t); succeeded || !strings.Contains(message, "Users get v1, and this template failed (not ready in time)") {
 			t.Errorf("the rollout has succeeded: %t, with the message %q", succeeded, message)
 		}
 	})
 	t.Run("a good version completes it after its tests, and does not wait for people", func(t *testing.T) {
 		s.Apply(t, "dev", s.deployment(t, "shop", "v2"))
-		s.heard.wants(t, "makes it a candidate")
+		s.heard.wants(t, doesNotServe)
 		succeeded, message := s.awaitRollout(t)
 		if rel := s.Release(t); !succeeded || rel.Status.Phase != v1alpha2.PhaseAwaitingApproval || !strings.Contains(message, "this template waits") {
 			t.Errorf("the rollout has succeeded: %t, with the message %q: %s", succeeded, message, framework.Describe(rel))
@@ -168,12 +170,12 @@ func TestTheTeamsToolsTellTheTruth(t *testing.T) {
 			}
 		}
 	})
-	t.Run("it is complete after a rollback", func(t *testing.T) {
+	t.Run("it fails after a rollback", func(t *testing.T) {
 		s.PromoteCandidate(t, s.AwaitTested(t))
 		s.AwaitStable(t)
 		s.Annotate(t, "dev", v1alpha2.RollbackAnnotation, s.Release(t).Status.Active.Digest)
 		framework.Eventually(t, "the condition says which version serves", func() error {
-			if succeeded, message := s.awaitRollout(t); !succeeded || !strings.Contains(message, "Users get v1, and this template is halted (rolled back)") {
+			if succeeded, message := s.awaitRollout(t); succeeded || !strings.Contains(message, "Users get v1, and this template was rolled back") {
 				return errors.New(message)
 			}
 			return nil
@@ -199,7 +201,7 @@ func TestPruningIsNotSilent(t *testing.T) {
 	s.Apply(t, "dev", s.deployment(t, "shop", "v1", set("spec.template.spec.serviceAccountName", "new")))
 	s.remove(t, "serviceaccounts", "old")
 	const harm = "ServiceAccount old is gone, so the active revision cannot replace a Pod"
-	s.heard.wants(t, "makes it a candidate", harm)
+	s.heard.wants(t, doesNotServe, harm)
 	s.Await(t, "the status warns", func(r *v1alpha2.Release) bool { return strings.Contains(strings.Join(r.Status.Warnings, ""), harm) })
 	s.AwaitTested(t)
 	newPlugin(t, s.shop).says(t, "alice", true, words("diff shop"), "! "+harm, "But a rollback needs ServiceAccount old")

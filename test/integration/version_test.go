@@ -34,7 +34,7 @@ func TestWriteGoldenFiles(t *testing.T) {
 	usesAll := all(withWorkers, set("spec.observationSeconds", int64(1)), set("spec.template.spec.volumes", []any{
 		fieldsOf{"name": "settings", "configMap": fieldsOf{"name": "settings"}}, fieldsOf{"name": "password", "secret": fieldsOf{"secretName": "password"}},
 	}), set("spec.prePromotionJobs", []any{
-		fieldsOf{"name": "migrate", "args": []any{"migrate"}}, fieldsOf{"name": "hook", "jobRef": fieldsOf{"name": "migrate-*"}},
+		fieldsOf{"name": "migrate", "args": []any{"migrate"}}, fieldsOf{"name": "hook", "jobRef": fieldsOf{"name": "migrate-*", "optional": true}},
 	}))
 	approve := func(version string) string {
 		s.runHook(t, version)

@@ -408,7 +408,7 @@ func TestEachKindOfHookHasAPlace(t *testing.T) {
 		objects: [` + hookOfChart("migrate", "pre-install,pre-upgrade") + `, ` + hookOfChart("smoke", "post-upgrade") + `, ` +
 		hookOfChart("goodbye", "pre-delete") + `,
 		{apiVersion: policy/v1, kind: PodDisruptionBudget, metadata: {name: shop}, spec: {maxUnavailable: 1, selector: {matchLabels: {app: shop}}}}],
-		release: {prePromotionJobs: [{name: migrate, jobRef: {name: migrate}}], checks: {postPromotion: [{name: smoke, jobRef: {name: smoke}}]}}`
+		release: {prePromotionJobs: [{name: migrate, jobRef: {name: migrate}}], checks: {postPromotion: [{name: smoke, jobRef: {name: smoke, optional: true}}]}}`
 	s.ship(t, "v1", values)
 	s.ship(t, "v2", values)
 

@@ -2528,25 +2528,31 @@ spec:
                   approvers:
                     description: approvers says whose approvals are missing. Unset
                       if none is.
+                    maxLength: 1024
                     type: string
                   summary:
                     description: summary has the warnings, and then the changes to
                       the active revision. It has no values except images.
                     items:
+                      maxLength: 512
                       type: string
+                    maxItems: 32
                     type: array
                     x-kubernetes-list-type: atomic
                   toApprove:
                     description: toApprove is the kubectl command that approves the
                       candidate.
+                    maxLength: 512
                     type: string
                   toReject:
                     description: toReject is the kubectl command that rejects the
                       candidate.
+                    maxLength: 512
                     type: string
                   toSeeFullDiff:
                     description: toSeeFullDiff is a Bash command that prints all changes,
                       with their values.
+                    maxLength: 8192
                     type: string
                 type: object
               rolledBack:

@@ -106,13 +106,14 @@ spec:
   - {name: shop}
   - {name: shop-api}
   # If a Job gets a new name with each upgrade, replace the end of that name with a star.
+  # A hook that helm install does not create in time is optional, so that the first promotion does not wait for it.
   prePromotionJobs:
-  - {name: schema, jobRef: {name: shop-schema}}
-  - {name: migrate, jobRef: {name: shop-migrate-*}}
+  - {name: schema, jobRef: {name: shop-schema, optional: true}}
+  - {name: migrate, jobRef: {name: shop-migrate-*, optional: true}}
   # As a step, this post-upgrade hook runs before the switch.
   # If it tests the new version, it belongs here instead:
-  # checks.postPromotion: [{name: index, jobRef: {name: shop-index}}]
-  - {name: index, jobRef: {name: shop-index}}
+  # checks.postPromotion: [{name: index, jobRef: {name: shop-index, optional: true}}]
+  - {name: index, jobRef: {name: shop-index, optional: true}}
   # The Pods need these objects, which the manifests lack.
   # If a step creates an object, list it as live:
   # config:
@@ -182,12 +183,13 @@ func TestWrite(t *testing.T) {
 		{name: "long name", input: shop + deployment(long+"a"), has: "needs a name with at most 63", lacks: "InPlace"},
 		{name: "same short name", input: shop + job("migrate", preUpgrade) + job("shop-migrate", preUpgrade), has: "{name: migrate-2, "},
 		{name: "name that is no string", input: shop + deployment(`"1"`), has: `{name: "1", `},
-		{name: "time in a name", input: shop + job("migrate-2027-01-15-18", preUpgrade), has: "{name: migrate-*}"},
-		{name: "hash in a name", input: shop + job("migrate-fa81c0de", preUpgrade), has: "{name: migrate-*}"},
-		{name: "word with a digit", input: shop + job("create-s3", preUpgrade), has: "{name: create-s3}"},
-		{name: "numbered hooks", input: shop + job("migrate-1", preUpgrade) + job("migrate-2", preUpgrade), has: "{name: migrate-2}", lacks: "*"},
-		{name: "generateName", input: shop + job("'', generateName: migrate-", preUpgrade), has: "{name: migrate-*}"},
-		{name: "plain Job", input: shop + job("migrate", ""), has: "Job migrate runs at once", lacks: "prePromotionJobs:"},
+		{name: "time in a name", input: shop + job("migrate-2027-01-15-18", preUpgrade), has: "{name: migrate-*, "},
+		{name: "hash in a name", input: shop + job("migrate-fa81c0de", preUpgrade), has: "{name: migrate-*, "},
+		{name: "word with a digit", input: shop + job("create-s3", preUpgrade), has: "jobRef: {name: create-s3, "},
+		{name: "numbered hooks", input: shop + job("migrate-1", preUpgrade) + job("migrate-2", preUpgrade), has: "jobRef: {name: migrate-2, ", lacks: "*"},
+		{name: "hook of each version", input: shop + job("migrate", "helm.sh/hook: 'pre-install,pre-upgrade'"), has: "jobRef: {name: migrate}", lacks: "optional"},
+		{name: "generateName", input: shop + job("'', generateName: migrate-", preUpgrade), has: "{name: migrate-*, "},
+		{name: "plain Job", input: shop + job("migrate", ""), has: "for every revision, add it to spec.prePromotionJobs:\n#   - {name: migrate, jobRef: {name: migrate}}", lacks: "  prePromotionJobs:"},
 		{name: "deleted account", input: shop + job("migrate", preUpgrade) + deletedAccount, has: "cannot be a step", lacks: "prePromotionJobs:"},
 		{name: "too many hooks", input: shop + nineHooks, has: "Job hook-i needs another Release", lacks: "{name: hook-i}"},
 	} {

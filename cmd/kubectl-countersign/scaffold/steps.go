@@ -51,6 +51,9 @@ func (a *application) addSteps() {
 		return
 	}
 	a.addComment("If a Job gets a new name with each upgrade, replace the end of that name with a star.")
+	if slices.ContainsFunc(steps, func(step entry) bool { return !hook.PrecedesInstallation(step.object) }) {
+		a.addComment("A hook that helm install does not create in time is optional, so that the first promotion does not wait for it.")
+	}
 	a.addList("prePromotionJobs", maxSteps, steps)
 	a.nameMissingConfig()
 }

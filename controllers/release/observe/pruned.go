@@ -79,7 +79,7 @@ func (o *Observer) isGone(ctx context.Context, w *world.World, object v1alpha2.R
 // dependencyMemory is how long the operator trusts the marks of a required object. helm upgrade --force can remove them unnoticed.
 const dependencyMemory = 10 * time.Minute
 
-// readDependencies reads the ServiceAccounts and PersistentVolumeClaims that need the marks of package pruning, or still have them.
+// readDependencies reads the required objects that need the marks of package pruning, or still have them.
 //
 //guard:i18
 func (o *Observer) readDependencies(ctx context.Context, w *world.World) {
@@ -87,8 +87,7 @@ func (o *Observer) readDependencies(ctx context.Context, w *world.World) {
 	names := slices.Clone(status.KeptObjects)
 	for _, required := range w.RequiredObjects(status) {
 		name := world.ObjectName{Kind: required.Kind, Name: required.Name}
-		canBeKept := name.Kind == effect.ServiceAccount || name.Kind == effect.PersistentVolumeClaim
-		if canBeKept && !slices.Contains(names, name) && w.NeedsObject(status, name) {
+		if !slices.Contains(names, name) && w.NeedsObject(status, name) {
 			names = append(names, name)
 		}
 	}
@@ -170,10 +169,10 @@ func (o *Observer) findInHelmRelease(ctx context.Context, namespace string, obje
 	}
 
 	presence := o.findInHelmVersion(ctx, current, object)
-	if presence != pruning.Gone || object.Kind != effect.PersistentVolumeClaim {
+	if presence != pruning.Gone || object.Kind == effect.Service {
 		return presence
 	}
-	// A claim that was cloned, or restored from a backup, has Helm's annotations too. Its data stays unless Helm has really had it.
+	// A claim or Secret that was cloned, or restored from a backup, has Helm's annotations too. Its data stays unless Helm has really had it.
 	for _, earlier := range slices.Backward(all) {
 		switch o.findInHelmVersion(ctx, &earlier, object) {
 		case pruning.MayRemain:

@@ -28,6 +28,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha2"
 	"github.com/countersign/countersign/internal/approval/authors"
+	"github.com/countersign/countersign/internal/revision"
 	"github.com/countersign/countersign/internal/rollout/checklist"
 	"github.com/countersign/countersign/internal/rollout/effect"
 	"github.com/countersign/countersign/internal/rollout/serving"
@@ -68,6 +69,9 @@ type State struct {
 	Steps []v1alpha2.StepStatus
 
 	// The status does not store the fields below. They describe only this decision.
+
+	// Sealed is the content behind the digest that this decision has computed, or nil. Its ControllerRevision may not exist yet.
+	Sealed *revision.Stored
 
 	// GateIsOpenForStep is true while the gate is open for the next step.
 	GateIsOpenForStep bool

@@ -51,6 +51,7 @@ func (c *State) refreshDigest() {
 	if cand.Digest != sealed.Digest {
 		c.addAuthorsOfEarlierChanges(&sealed.Revision)
 	}
+	c.Sealed = sealed
 	cand.Digest = sealed.Digest
 	cand.TemplateHash = environment.TemplateHash()
 	cand.ObservedGeneration = c.in.Release.Generation

@@ -4,6 +4,7 @@
 package status
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 
@@ -16,9 +17,10 @@ import (
 
 // These limit status.review to a few lines.
 const (
-	maxReviewWarnings = 6
-	maxReviewChanges  = 8
-	maxReviewLine     = 320
+	maxReviewWarnings   = 6
+	maxReviewChanges    = 8
+	maxReviewLine       = 320
+	maxConfigMapsInDiff = 8
 )
 
 // review returns status.review, which kubectl describe prints. Users who may read only the Release see it too, so it has no values.
@@ -26,8 +28,9 @@ func (r *report) review() *v1alpha2.ReviewStatus {
 	if r.status.Phase != v1alpha2.PhaseAwaitingApproval {
 		return nil
 	}
-	after := r.in.StoredRevision(r.status.Candidate.Digest)
-	if after == nil {
+	digest := r.status.Candidate.Digest
+	after := cmp.Or(r.in.StoredRevision(digest), r.candidate.Sealed)
+	if after == nil || after.Digest != digest {
 		return nil
 	}
 	var before *revision.Stored
@@ -80,18 +83,23 @@ func contentOf(stored *revision.Stored) *revision.Revision {
 
 // diffCommand compares the ControllerRevisions, and the snapshots of the ConfigMaps that differ. before can be nil.
 func (r *report) diffCommand(before, after *revision.Stored) string {
+	comment := ""
 	get := func(stored, other *revision.Stored) string {
 		objects := []string{"controllerrevision/" + revision.ObjectName(r.in.Release.Name, stored.Digest)}
 		changed := revision.ChangedConfigMaps(contentOf(other), &revision.Revision{Config: stored.Config})
-		for _, config := range changed {
+		for _, config := range changed[:min(len(changed), maxConfigMapsInDiff)] {
 			objects = append(objects, "configmap/"+config.Copy)
+		}
+		if len(changed) > maxConfigMapsInDiff {
+			comment = " # More ConfigMaps differ. The output has their names, so add them to this command"
 		}
 		return fmt.Sprintf("kubectl get -n %s -o yaml %s", r.in.Release.Namespace, strings.Join(objects, " "))
 	}
-	if before == nil {
-		return get(after, nil)
+	command := get(after, before)
+	if before != nil {
+		command = fmt.Sprintf("diff -u <(%s) <(%s)", get(before, after), command)
 	}
-	return fmt.Sprintf("diff -u <(%s) <(%s)", get(before, after), get(after, before))
+	return command + comment
 }
 
 // rollbackCommand returns status.toRollBack.

@@ -10,6 +10,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha2"
 	"github.com/countersign/countersign/internal/approval"
+	"github.com/countersign/countersign/internal/rollout/candidate"
 	"github.com/countersign/countersign/internal/rollout/effect"
 	"github.com/countersign/countersign/internal/rollout/world"
 	"github.com/countersign/countersign/internal/summary"
@@ -62,7 +63,11 @@ func (r *report) describeStop(source world.Source) (state mirror.Rollout, messag
 	if halted != nil {
 		phase = halted.Phase()
 	}
-	message = r.describeTemplate(phase.Outcome())
+	outcome := phase.Outcome()
+	if phase == v1alpha2.PhaseFailed {
+		outcome += " (" + candidate.HaltPhrases[halted.Reason] + ")"
+	}
+	message = r.describeTemplate(outcome)
 
 	isRestoring := phase == v1alpha2.PhaseRolledBack && r.serving.InPlace.WaitingFor != ""
 	if isRestoring && source.MirroredPods.Rollout != mirror.Failed && !r.hasMissedDeadline(halted.Time.Time) {

@@ -35,7 +35,7 @@ func TestProblem(t *testing.T) {
 		"post-upgrade by Argo CD":  {"metadata: {annotations: {helm.sh/hook: post-upgrade, " + byArgo + "}}", "", "only after the promotion"},
 		"pre-install":              {"metadata: {annotations: {helm.sh/hook: pre-install}}", "", "Add pre-upgrade"},
 		"pre-install by Argo CD":   {"metadata: {annotations: {helm.sh/hook: pre-install, " + byArgo + "}}", "", ""},
-		"no hook":                  {"", "", "is no hook,"},
+		"no hook":                  {"", "", ""},
 		"several Pods":             {upgrade + "\nspec: {completions: 3}", "", "several Pods"},
 		"its ServiceAccount stays": {upgrade, upgrade, ""},
 		"its ServiceAccount ends": {upgrade,

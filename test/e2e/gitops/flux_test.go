@@ -24,6 +24,7 @@ var fluxScenarios = []scenario{
 	{helmDefaults.with(remediation), "adoption-and-update", adoptionAndUpdate},
 	{helmDefaults.with("spec: {install: {timeout: 30s}}"), "install-times-out", installTimesOut},
 	{helmDefaults.with("spec: {upgrade: {timeout: 30s, remediation: {remediateLastFailure: true}}}"), "remediation", remediatedAdoption},
+	{helmDefaults.with(repeatedRemediation), "remediation-after-veto", remediatedVeto},
 	{helm, "release-leaves-and-returns", leavesAndReturns},
 }
 
@@ -94,6 +95,27 @@ func remediatedAdoption(t *testing.T, s *shop) {
 	s.traffic.allow(next)
 	s.commit(t, next)
 	s.AwaitServing(t, "shop", next.version())
+}
+
+const repeatedRemediation = "spec: {upgrade: {timeout: 30s, remediation: {retries: 1, remediateLastFailure: true}}}"
+
+// remediatedVeto repeats a vetoed template, whose rollout fails. Flux rolls back to the same template, which fails too. It must then give
+// up, leave the application serving, and apply the fix.
+func remediatedVeto(t *testing.T, s *shop) {
+	adoption(t, s)
+	s.commit(t, v2)
+	digest := s.awaitNewCandidate(t)
+	s.Reject(t, framework.Security, digest)
+	s.AwaitCondition(t, v1alpha2.ConditionStalled, v1alpha2.ReasonRejected)
+	if health := s.commit(t, values{Image: "v2", Replicas: 2}); health != "Failed" {
+		t.Errorf("Flux shows %s for a vetoed template", health)
+	}
+	if candidate := s.Release(t).Status.Candidate; candidate.Digest != digest || candidate.VetoTime == nil {
+		t.Errorf("the remediation has ended the veto: %+v", candidate)
+	}
+	s.AwaitServing(t, "shop", v1.version())
+	s.commit(t, v3)
+	s.approveSlowly(t, v3)
 }
 
 // leavesAndReturns commits a new version while the chart has no Release. That version waits for the Release and for

@@ -53,11 +53,12 @@ type snapshot struct {
 	deployments appsv1.DeploymentList
 	cronJobs    batchv1.CronJobList
 	releases    v1alpha2.ReleaseList
+	accounts    corev1.ServiceAccountList
 }
 
 func takeSnapshot(cluster *simulated.Cluster, namespace string) (*snapshot, error) {
 	s := &snapshot{}
-	err := cluster.ListCached(namespace, &s.releases, &s.services, &s.slices, &s.pods, &s.configMaps, &s.deployments, &s.cronJobs)
+	err := cluster.ListCached(namespace, &s.releases, &s.services, &s.slices, &s.pods, &s.configMaps, &s.deployments, &s.cronJobs, &s.accounts)
 	s.hookPods = slices.DeleteFunc(slices.Clone(s.pods.Items), func(p corev1.Pod) bool { return p.Labels["app"] != "hook" })
 	s.pods.Items = slices.DeleteFunc(s.pods.Items, func(p corev1.Pod) bool {
 		runsOnce := p.Labels[v1alpha2.StepLabel] != "" || p.Labels[v1alpha2.PinLabel] != "" || p.Labels["app"] == "hook"
@@ -315,7 +316,8 @@ func (s *snapshot) previousPods() sets.Set[string] {
 func (r *run) hidesPrunedAccount(s *snapshot) *failure {
 	pruned := v1alpha2.RequiredObject{Kind: "ServiceAccount", Name: r.approved.Account, Missing: true}
 	required := s.release().Status.RequiredObjects
-	if r.written.Account != r.approved.Account && !slices.Contains(required, pruned) {
+	exists := slices.ContainsFunc(s.accounts.Items, func(account corev1.ServiceAccount) bool { return account.Name == pruned.Name })
+	if r.written.Account != r.approved.Account && !exists && !slices.Contains(required, pruned) {
 		return fail(difference, "the status does not say that ServiceAccount %s is missing: %v", pruned.Name, required)
 	}
 	return nil
