@@ -40,6 +40,8 @@ type chart struct {
 	hasSettings bool
 	// hasOwnImage is true if the Job runs a tool. Otherwise it runs the image of the application.
 	hasOwnImage bool
+	// isOptional is true if a revision can be promoted before the hook has arrived.
+	isOptional bool
 
 	// upgrades is the number of upgrades so far, and last has the hooks of the last one.
 	upgrades int
@@ -58,6 +60,7 @@ func newChart(seed uint64) chart {
 		deletesHooks: p.rng.IntN(2) == 0,
 		hasSettings:  p.rng.IntN(3) > 0,
 		hasOwnImage:  p.rng.IntN(3) == 0,
+		isOptional:   seed%2 == 1,
 	}
 }
 
@@ -90,7 +93,7 @@ func (s *sim) withHookStep(steps []v1alpha2.Step) []v1alpha2.Step {
 	if !c.on || slices.ContainsFunc(steps, namesHook) {
 		return steps
 	}
-	ref := &v1alpha2.HookRef{Name: hookName}
+	ref := &v1alpha2.HookRef{Name: hookName, Optional: c.isOptional}
 	if c.numbersJobs {
 		ref.Name += "-*"
 	}

@@ -125,14 +125,15 @@ func (o *oracle) hooksIn(digest string) map[key]string {
 	return hooks
 }
 
-// stepsOf returns the steps that have to run for a digest. A step that names a hook does not run until that hook has arrived.
+// stepsOf returns the steps that have to run for a digest. A step with an optional hook does not run until that hook has arrived.
 func (o *oracle) stepsOf(digest string) []v1alpha2.Step {
 	spec := o.everOffered[digest].spec
 	if spec == nil {
 		return nil
 	}
 	if content := o.contents[digest]; content != nil && len(content.Hooks) == 0 {
-		return slices.DeleteFunc(slices.Clone(spec.PrePromotionJobs), namesHook)
+		isOptional := func(step v1alpha2.Step) bool { return namesHook(step) && step.JobRef.Optional }
+		return slices.DeleteFunc(slices.Clone(spec.PrePromotionJobs), isOptional)
 	}
 	return spec.PrePromotionJobs
 }
