@@ -296,7 +296,7 @@ func abortTarget(rel *v1alpha2.Release) (name, whyNot string) {
 		return "", "You cannot abort Release " + rel.Name + ", because it has no candidate.\n" +
 			"To roll back the active revision, use " + v1alpha2.RollbackAnnotation + "."
 	case candidate.Halted != nil:
-		return "", "You cannot abort Release " + rel.Name + ", because its candidate has already stopped:\n- " + candidate.Halted.Message
+		return "", "You cannot abort Release " + rel.Name + ", because its candidate has already stopped (" + candidate.Halted.Reason + ")."
 	default:
 		return candidate.Name(), ""
 	}
@@ -313,8 +313,7 @@ func retryTarget(rel *v1alpha2.Release) (name, whyNot string) {
 		return "", "You cannot retry Release " + rel.Name + ", because its candidate has not failed.\n" +
 			"If people rejected it, ask them to withdraw."
 	case !candidate.Halted.Retryable():
-		return "", "You cannot retry Release " + rel.Name + ". Change its spec instead (" + candidate.Halted.Reason + "):\n- " +
-			candidate.Halted.Message
+		return "", "You cannot retry Release " + rel.Name + ". Change its spec instead (" + candidate.Halted.Reason + ")."
 	default:
 		return candidate.Name(), ""
 	}

@@ -57,7 +57,8 @@ func warnIfNotServing(rel *v1alpha2.Release, policies []approval.Policy, isIn co
 				serves, versions.Previous, describeRestoredConfig(active, target))}
 		}
 	}
-	warning := "This change does not serve yet: " + serves + ". " + describeStart(rel, policies) + details
+	// This text names no version, because the name of a version can change between two objects of one apply.
+	warning := "This change does not serve until Release " + rel.Name + " promotes it. " + describeStart(rel, policies) + details
 	if setback := summary.DescribeStoppedImage(status, images); setback != "" {
 		return []string{setback, warning}
 	}

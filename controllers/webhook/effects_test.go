@@ -19,7 +19,7 @@ import (
 
 // withoutEffect removes the sentence that each change of a revision gets. TestEffectOfAWrite is about that sentence.
 func withoutEffect(warnings []string) []string {
-	effect := regexp.MustCompile(`^(This change does not serve yet|This repeats content|Release shop still serves)`)
+	effect := regexp.MustCompile(`^(This change does not serve|This repeats content|Release shop still serves)`)
 	return slices.DeleteFunc(slices.Clone(warnings), effect.MatchString)
 }
 
@@ -34,7 +34,7 @@ func TestEffectOfAWrite(t *testing.T) {
 		}
 	}
 	const (
-		waits       = "This change does not serve yet: Release shop still serves v2. "
+		waits       = "This change does not serve until Release shop promotes it. "
 		startsEarly = waits + "New Pods start before the approval, without traffic. Details: kubectl describe release shop -n shop"
 		startsLate  = waits + "No new Pod starts before the approval"
 	)
@@ -55,7 +55,7 @@ func TestEffectOfAWrite(t *testing.T) {
 		}, "This repeats content of v3, which was rolled back"},
 		"a first version": {"v1", func(rel *v1alpha2.Release, _ *v1alpha2.ApprovalPolicy) {
 			rel.Status = v1alpha2.ReleaseStatus{}
-		}, "This change does not serve yet: Release shop needs its first promotion"},
+		}, startsEarly},
 		"a second rollback":        {"v1", func(rel *v1alpha2.Release, _ *v1alpha2.ApprovalPolicy) { rel.Status.Previous = nil }, startsEarly},
 		"past an irreversible one": {"v1", func(rel *v1alpha2.Release, _ *v1alpha2.ApprovalPolicy) { rel.Status.Active.Irreversible = true }, startsEarly},
 		"to one that failed":       {"v1", func(rel *v1alpha2.Release, _ *v1alpha2.ApprovalPolicy) { rel.Status.Previous.Failed = true }, startsEarly},

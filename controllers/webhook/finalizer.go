@@ -23,7 +23,7 @@ func (w *Webhook) ensureFinalizer(r *request) []jsonpatch.Operation {
 		if !slices.Contains(r.old.Finalizers, v1alpha2.Finalizer) {
 			return nil
 		}
-		r.warn("Finalizer %s was kept, because only the operator may remove it", v1alpha2.Finalizer)
+		r.warnOfKept("Finalizer %s was kept, because only the operator may remove it", v1alpha2.Finalizer)
 	}
 	if len(r.new.Finalizers) == 0 {
 		return []jsonpatch.Operation{jsonpatch.NewOperation("add", "/metadata/finalizers", []string{v1alpha2.Finalizer})}

@@ -104,19 +104,18 @@ func TestANewWorkerStopsUntilItsApproval(t *testing.T) {
 func TestAListedDeploymentShowsTheApplication(t *testing.T) {
 	sharedPool.join(t)
 	s := openRunningChart(t)
-	rolledOut := func() {
-		s.kubectl(t, "rollout status deployment/shop --timeout="+framework.Timeout.String(), "successfully rolled out")
-	}
 	s.rewrite(t)
 	s.change(t, s.web(t, "v2", "settings-red"))
-	rolledOut() // during the adoption
+	s.kubectl(t, "rollout status deployment/shop --timeout="+framework.Timeout.String(), "successfully rolled out") // during the adoption
 	s.PromoteCandidate(t, s.AwaitTested(t))
 	s.awaitPods(t, "app=shop,!"+v1alpha2.ColorLabel, 0)
 	s.Apply(t, "dev", s.web(t, "v3", "settings-red"))
 	s.Reject(t, "bob", s.AwaitTested(t))
 	s.kubectl(t, "scale deployment/shop --replicas=2", "scaled")
 	s.awaitField(t, "deployments", shopName, "status.readyReplicas", int64(2))
-	rolledOut() // after a veto
+	if out, err := s.shell(t, "dev", "kubectl rollout status --watch=false deployment/shop"); err == nil {
+		t.Errorf("after a veto, kubectl rollout status prints %q", out)
+	}
 
 	s.delete(t, s.manifest(t, "v1"))
 	s.awaitField(t, "deployments", shopName, "status.readyReplicas", nil)

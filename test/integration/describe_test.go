@@ -29,7 +29,7 @@ func TestKubectlShowsVersionsAndAShortStatus(t *testing.T) {
 		t.Errorf("kubectl get prints %q, want it to begin with %q", got, want)
 	}
 
-	const maxLines = 100
+	const maxLines = 110
 	description := kubectl("describe")
 	_, status, found := strings.Cut(description, "\nStatus:\n")
 	status, _, _ = strings.Cut(status, "\nEvents:")

@@ -119,7 +119,7 @@ func TestApprovingWithKubectlAlone(t *testing.T) {
 
 	const syntax = "--overwrite approvals.countersign.dev/$USER=DIGEST"
 	for _, guess := range []string{"approved=true", "approvals.countersign.dev/alice=true", "approvals.countersign.dev/alice=" + digest[:19]} {
-		if out := s.says(t, "alice", "kubectl annotate release shop "+guess, false, syntax); strings.Contains(out, "release-author") {
+		if out := s.says(t, "alice", "kubectl annotate release shop --overwrite "+guess, false, syntax); strings.Contains(out, "release-author") {
 			t.Errorf("%s gets the advice to ask for more permissions", guess)
 		}
 	}
@@ -218,7 +218,7 @@ func TestARestartSaysHowToShipTheSameTag(t *testing.T) {
 	s.Await(t, "the Pods restart", func(r *v1alpha2.Release) bool { return r.Status.Active.Restart != nil })
 
 	const annotate = `kubectl patch deployment shop -p '{"spec":{"template":{"metadata":{"annotations":{"build":"2"}}}}}'`
-	s.says(t, "dev", annotate, true, "This change does not serve yet")
+	s.says(t, "dev", annotate, true, doesNotServe)
 	s.AwaitCandidateAfter(t, number)
 }
 
@@ -227,7 +227,7 @@ func TestEachVerbSaysThatItsContentWaits(t *testing.T) {
 	s := openHelmShop(t, shopAndMailChart)
 	s.ship(t, "--set=tag=v1")
 	const (
-		waits    = "This change does not serve yet: Release shop still serves v1. New Pods start before the approval"
+		waits    = doesNotServe + ". New Pods start before the approval"
 		settings = "kubectl create configmap settings --from-literal=LEVEL=verbose"
 	)
 	for _, line := range []string{

@@ -134,7 +134,7 @@ func (s team) versionsInLogs(t *testing.T, p *pluginCommand, flag string) []stri
 	return sets.List(tags)
 }
 
-const doesNotServe = "This change does not serve yet: Release shop still serves v1"
+const doesNotServe = "This change does not serve until Release shop promotes it"
 
 func TestTheTeamsToolsTellTheTruth(t *testing.T) {
 	exclusivePool.join(t)

@@ -261,7 +261,7 @@ func TestUnmanagedWorkloadsAreReportedAndThenRefused(t *testing.T) {
 	for _, kind := range []string{"StatefulSet", "Job", "CronJob"} {
 		warns(unmanagedWorkload(kind, "made", "{app: made}", "registry/app:v1"), kind+" made belongs to no Release", dryRun...)
 	}
-	warns(transform(unmanagedWorkload("Job", "hook", "{app: hook}", "registry/app:v1"), set("metadata.annotations", fieldsOf{"helm.sh/hook": "pre-upgrade"})), "no Release, so it runs without approval. A hook does not wait for the promotion", dryRun...)
+	warns(transform(unmanagedWorkload("Job", "hook", "{app: hook}", "registry/app:v1"), set("metadata.annotations", fieldsOf{"helm.sh/hook": "pre-upgrade"})), "no Release, so it runs without approval. Name it in a jobRef", dryRun...)
 	queue := func(version string) *unstructured.Unstructured {
 		return object(t, transform(unmanagedWorkload("StatefulSet", "queue", "{app: queue}", "registry/queue:"+version),
 			all(set("metadata.namespace", s.Namespace), set("spec.replicas", int64(0)))))

@@ -82,9 +82,7 @@ func Options() (cache.Options, error) {
 			&corev1.ConfigMap{}: {
 				Field: fields.OneTermNotEqualSelector("metadata.name", "kube-root-ca.crt"), Transform: transformConfig,
 			},
-			&corev1.Secret{}: {
-				Field: fields.OneTermNotEqualSelector("type", helmrelease.SecretType), Transform: transformConfig,
-			},
+			&corev1.Secret{}: {Transform: transformConfig},
 		},
 	}, nil
 }

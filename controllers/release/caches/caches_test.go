@@ -60,7 +60,7 @@ func TestIdentityOnly(t *testing.T) {
 		switch kind.(type) {
 		case *corev1.ConfigMap, *corev1.Secret:
 			kept++
-			if by.Transform == nil || by.Field == nil {
+			if by.Transform == nil {
 				t.Errorf("%T is cached unchanged", kind)
 			}
 		}

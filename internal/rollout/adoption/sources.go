@@ -64,14 +64,16 @@ func releaseFormerSource(in *world.World, out *effect.Output, promoted Promoted,
 	}
 }
 
-// warnOfMissedRuns names a CronJob that used to run, and that the operator has suspended but does not run.
+// warnOfMissedRuns names a CronJob that the operator has suspended but does not run. A new CronJob of a promoted Release has no runs
+// to miss.
 func warnOfMissedRuns(in *world.World, out *effect.Output, promoted Promoted) {
 	for _, source := range in.Sources {
 		cronJob := in.Spec.Workload(source.Workload)
 		if !source.CronJob || cronJob == nil || ptr.Deref(cronJob.Suspend, false) {
 			continue
 		}
-		wasSuspendedByOperator := source.InitialContent != nil && source.PausedByRelease()
+		wasScheduled := source.InitialContent != nil || promoted.Active == nil
+		wasSuspendedByOperator := wasScheduled && source.PausedByRelease()
 		hasRevisionToRun := promoted.Active != nil || in.StoredRevision(in.Release.Status.AdoptedDigest) != nil
 		isManaged := slices.ContainsFunc(promoted.InPlace, func(entry v1alpha2.InPlaceStatus) bool { return entry.Name == source.Workload })
 		if wasSuspendedByOperator && hasRevisionToRun && !isManaged {

@@ -47,6 +47,8 @@ func (u *State) keepDependencies(status *v1alpha2.ReleaseStatus) {
 			if annotations := object.Marks.Addition(); annotations != nil {
 				u.out.DoLast(effect.MarkDependency{Ref: refOf(object), Annotations: annotations})
 			}
+		case object.Presence == pruning.Gone && u.in.IsMounted(object.ObjectName):
+			// The claim would be terminating until these Pods end. An upgrade that adds it again meanwhile would lose it.
 		case object.Presence == pruning.Gone:
 			u.out.DoLast(effect.Delete{Ref: refOf(object), Because: "the chart no longer has this object, and no revision needs it"})
 		case object.Presence == pruning.MayRemain:

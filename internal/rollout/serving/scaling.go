@@ -107,7 +107,7 @@ func (s *State) retirePreviousIfDue() {
 		// Until these Pods end, the claim keeps its name, so an upgrade could not create it again.
 		s.retirePrevious()
 		s.out.RecordEvent(effect.EventColorRetired,
-			fmt.Sprintf("The operator scales %s to zero, because its PersistentVolumeClaim %s has been deleted", previous.Color, claim))
+			fmt.Sprintf("The operator scales %s to zero, because its PersistentVolumeClaim %s was removed", previous.Color, claim))
 		return
 	}
 	s.out.WakeBy(previous.ScaleDownTime.Time)

@@ -6,6 +6,7 @@ package world
 import (
 	"slices"
 
+	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/util/sets"
 	"k8s.io/apimachinery/pkg/util/validation"
 
@@ -78,18 +79,35 @@ func (w *World) ActiveLacksObject() bool {
 	return slices.ContainsFunc(w.RequiredObjects(&w.Release.Status), isMissing)
 }
 
-// DeletedClaimOf names a PersistentVolumeClaim that an upgrade has deleted, and that the Pods of a color still use. It is empty if
+// DeletedClaimOf names a PersistentVolumeClaim of a color that somebody has deleted, or that its chart no longer has. It is empty if
 // there is no such claim.
 func (w *World) DeletedClaimOf(color v1alpha2.Color) string {
 	for _, deployment := range w.InColors(color) {
-		for _, volume := range deployment.Template.Spec.Volumes {
-			claim := volume.PersistentVolumeClaim
-			if claim != nil && w.PrunedObjects[ObjectName{Kind: "PersistentVolumeClaim", Name: claim.ClaimName}] {
-				return claim.ClaimName
+		for _, claim := range claimsOf(&deployment.Template.Spec) {
+			isDropped := func(object Dependency) bool { return object.ObjectName == claim && object.Presence == pruning.Gone }
+			if w.PrunedObjects[claim] || slices.ContainsFunc(w.Dependencies, isDropped) {
+				return claim.Name
 			}
 		}
 	}
 	return ""
+}
+
+// IsMounted reports whether an object is a PersistentVolumeClaim that Pods of the Release use, or are about to use.
+func (w *World) IsMounted(name ObjectName) bool {
+	return slices.ContainsFunc(w.Instances, func(instance Instance) bool {
+		hasPods := instance.Replicas > 0 || len(instance.Pods) > 0
+		return hasPods && slices.Contains(claimsOf(&instance.Template.Spec), name)
+	})
+}
+
+func claimsOf(pod *corev1.PodSpec) (claims []ObjectName) {
+	for _, volume := range pod.Volumes {
+		if claim := volume.PersistentVolumeClaim; claim != nil {
+			claims = append(claims, ObjectName{Kind: "PersistentVolumeClaim", Name: claim.ClaimName})
+		}
+	}
+	return claims
 }
 
 // ObjectsThatPodsNeed lists the objects that the workloads of a spec name, except for those that the operator copies. The
@@ -104,11 +122,7 @@ func ObjectsThatPodsNeed(spec resolved.Spec) (objects []ObjectName) {
 		for _, secret := range pod.ImagePullSecrets {
 			objects = append(objects, ObjectName{Kind: string(v1alpha2.Secret), Name: secret.Name})
 		}
-		for _, volume := range pod.Volumes {
-			if claim := volume.PersistentVolumeClaim; claim != nil {
-				objects = append(objects, ObjectName{Kind: "PersistentVolumeClaim", Name: claim.ClaimName})
-			}
-		}
+		objects = append(objects, claimsOf(pod)...)
 		if spec.Written.Config == nil {
 			continue
 		}

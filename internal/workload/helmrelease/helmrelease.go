@@ -20,9 +20,6 @@ import (
 // maxBytes limits the decompressed size of a Helm release.
 const maxBytes = 16 << 20
 
-// SecretType is the type of these Secrets.
-const SecretType = "helm.sh/release.v1"
-
 // NameLabel has the name of the Helm release.
 const NameLabel = "name"
 
