@@ -46,6 +46,8 @@ type Memory struct {
 	hookJobs versionCache[hookJob]
 	// servicesInCharts says whether a version of its Helm release has a Service.
 	servicesInCharts versionCache[pruning.Presence]
+	// dependenciesInCharts has the last answer of a Helm release about a required object, by the UID of that object.
+	dependenciesInCharts versionCache[pruning.Presence]
 
 	// No watch reports the following objects, so their version is a period of time.
 	autoscalers  versionCache[[]world.Autoscaler]

@@ -4,6 +4,7 @@
 package observe
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -101,16 +102,35 @@ func (o *Observer) readDependencies(ctx context.Context, w *world.World) {
 		object, isKnown := o.Memory.dependencies.get(key, version)
 		if !isKnown || !isNeeded {
 			object = o.readDependency(ctx, w.Release.Namespace, name)
+			object.Presence = o.findDependencyInChart(ctx, w, object)
 		}
-		switch {
-		case isNeeded && !object.IsUnread && object.Marks.Addition() == nil:
+		if isNeeded && !object.IsUnread && object.Marks.Addition() == nil {
 			o.Memory.dependencies.put(key, version, object)
-		case !isNeeded && len(object.Marks.Added) > 0:
+		} else {
 			o.Memory.dependencies.put(key, "", world.Dependency{})
-			object.Presence = o.findInHelmRelease(ctx, w.Release.Namespace, name, object.Marks)
 		}
 		w.Dependencies = append(w.Dependencies, object)
 	}
+}
+
+// findDependencyInChart asks whether Helm still has a marked object. helm uninstall neither deletes what an earlier upgrade has dropped,
+// nor leaves its data, so the last answer counts then. If a restart of the operator has lost that answer, the object stays.
+func (o *Observer) findDependencyInChart(ctx context.Context, w *world.World, object world.Dependency) pruning.Presence {
+	if len(object.Marks.Added) == 0 {
+		return pruning.Unread
+	}
+	presence := pruning.MayRemain
+	if !slices.Contains(world.ObjectsThatPodsNeed(w.Spec), object.ObjectName) {
+		presence = o.findInHelmRelease(ctx, w.Release.Namespace, object.ObjectName, object.Marks)
+	}
+
+	key := objectKey{w.Release.Namespace, object.Kind, object.Name}
+	if presence == pruning.Uninstalled {
+		last, _ := o.Memory.dependenciesInCharts.get(key, object.UID)
+		return cmp.Or(last, pruning.MayRemain)
+	}
+	o.Memory.dependenciesInCharts.put(key, object.UID, presence)
+	return presence
 }
 
 // readDependency returns no marks for an object that is deleted, or that must not get any.
@@ -163,8 +183,11 @@ func (o *Observer) findInHelmRelease(ctx context.Context, namespace string, obje
 	if err != nil {
 		return pruning.Unread
 	}
+	if helmrelease.IsUninstalled(all) {
+		return pruning.Uninstalled
+	}
 	current := helmrelease.Current(all)
-	if current == nil { // Helm is uninstalling, or stores its data elsewhere.
+	if current == nil {
 		return pruning.MayRemain
 	}
 

@@ -12,6 +12,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/client/fake"
 
 	"github.com/countersign/countersign/internal/rollout/world"
@@ -49,6 +50,7 @@ func TestOnlyAClaimThatHelmWouldHavePrunedIsGone(t *testing.T) {
 		"the chart still has it":    {withClaim, withClaim, "deployed", pruning.MayRemain},
 		"a rollback restores it":    {withoutClaim, withClaim, "pending-rollback", pruning.MayRemain},
 		"the chart only mounted it": {existingClaim, withoutClaim, "deployed", pruning.MayRemain},
+		"Helm is uninstalling":      {withClaim, withoutClaim, "uninstalling", pruning.Uninstalled},
 		"the upgrade has failed":    {withClaim, withoutClaim, "failed", pruning.MayRemain},
 	} {
 		live := fake.NewClientBuilder().WithObjects(helmVersion(t, 1, "superseded", c.earlier), helmVersion(t, 2, c.status, c.current)).Build()
@@ -57,5 +59,30 @@ func TestOnlyAClaimThatHelmWouldHavePrunedIsGone(t *testing.T) {
 		if got != c.want {
 			t.Errorf("%s: the presence is %d, want %d", name, got, c.want)
 		}
+	}
+}
+
+func TestAnUninstallationKeepsTheLastAnswerAboutAClaim(t *testing.T) {
+	versions := []client.Object{
+		helmVersion(t, 1, "superseded", "kind: PersistentVolumeClaim\nmetadata:\n  name: data\n"),
+		helmVersion(t, 2, "deployed", "kind: Deployment\nmetadata:\n  name: shop\n"),
+	}
+	observer := &Observer{Live: fake.NewClientBuilder().WithObjects(versions...).Build(), Memory: &Memory{}}
+	w := &world.World{}
+	w.Release.Namespace = "prod"
+	claim := world.Dependency{
+		ObjectName: world.ObjectName{Kind: "PersistentVolumeClaim", Name: "data"},
+		UID:        "first",
+		Marks:      pruning.Marks{Tool: application.Helm, Application: "shop", Added: []string{"helm.sh/resource-policy"}},
+	}
+	observer.findDependencyInChart(t.Context(), w, claim)
+
+	observer.Live = fake.NewClientBuilder().Build()
+	if observer.findDependencyInChart(t.Context(), w, claim) != pruning.Gone {
+		t.Error("the dropped claim would stay")
+	}
+	claim.UID = "second"
+	if observer.findDependencyInChart(t.Context(), w, claim) != pruning.MayRemain {
+		t.Error("another claim with that name would be deleted")
 	}
 }

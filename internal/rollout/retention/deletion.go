@@ -98,7 +98,7 @@ func (u *State) cleanUp() {
 	}
 	u.deleteJobs()
 	u.deleteHooksIfUninstalled()
-	u.unmarkDependencies()
+	u.leaveDependencies()
 	u.leaveRevisions(protectedDeployments)
 
 	if !waitsForPods && !u.awaitsVerification(staying) {

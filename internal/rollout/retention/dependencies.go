@@ -64,10 +64,13 @@ func (u *State) keepDependencies(status *v1alpha2.ReleaseStatus) {
 	}
 }
 
-// unmarkDependencies is for a deleted Release, which could no longer prune these objects later.
-func (u *State) unmarkDependencies() {
+// leaveDependencies is for a deleted Release, which could no longer prune these objects later.
+func (u *State) leaveDependencies() {
 	for _, object := range u.in.Dependencies {
-		if len(object.Marks.Added) > 0 {
+		switch {
+		case object.Presence == pruning.Gone && u.in.LeaveRequester() == "" && u.applicationHasEnded():
+			u.out.Do(effect.Delete{Ref: refOf(object), Because: "the chart had dropped this object before its uninstallation"})
+		case len(object.Marks.Added) > 0:
 			u.out.Do(effect.MarkDependency{Ref: refOf(object), Annotations: object.Marks.Removal()})
 		}
 	}

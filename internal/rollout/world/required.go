@@ -26,7 +26,7 @@ type Dependency struct {
 	Marks pruning.Marks
 	// IsUnread is true if the read has failed, so that the other fields are empty.
 	IsUnread bool
-	// Presence is read only for a marked object that no revision needs.
+	// Presence is read only for a marked object. It can be minutes old while a revision needs the object.
 	Presence pruning.Presence
 }
 

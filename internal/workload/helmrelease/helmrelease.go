@@ -11,6 +11,7 @@ import (
 	"encoding/base64"
 	"encoding/json"
 	"io"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -41,6 +42,14 @@ func OwnLabels(labels map[string]string) map[string]string {
 
 // IsDeployed reports whether a Secret with these labels has the result of the last successful upgrade.
 func IsDeployed(labels map[string]string) bool { return labels["status"] == "deployed" }
+
+// IsUninstalled reports whether the Secrets of a Helm release show an uninstallation. It is also true if Helm stores its data elsewhere.
+func IsUninstalled(secrets []metav1.PartialObjectMetadata) bool {
+	isLast := func(secret metav1.PartialObjectMetadata) bool {
+		return strings.HasPrefix(secret.Labels["status"], "uninstall")
+	}
+	return len(secrets) == 0 || (Current(secrets) == nil && slices.ContainsFunc(secrets, isLast))
+}
 
 // Current returns the Secret with the largest CurrentVersion, or nil if none has one.
 func Current(secrets []metav1.PartialObjectMetadata) (current *metav1.PartialObjectMetadata) {

@@ -100,6 +100,8 @@ const (
 	Unread Presence = iota
 	// MayRemain means that the tool has the object, or that nothing shows the opposite.
 	MayRemain
+	// Uninstalled means that Helm's data no longer tells, because it is uninstalling or has finished.
+	Uninstalled
 	// Gone means that the tool would have deleted the object without its marks.
 	Gone
 )
