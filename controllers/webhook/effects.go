@@ -34,8 +34,8 @@ import (
 type contentTest func(*v1alpha2.RevisionStatus) bool
 
 // warnIfNotServing returns the warning for a write to one object of a Release, or nil if the active revision has that content.
-// images are those of the object.
-func warnIfNotServing(rel *v1alpha2.Release, policies []approval.Policy, isIn contentTest, images ...string) []string {
+// object is its kind and name, and images are those of the object.
+func warnIfNotServing(rel *v1alpha2.Release, policies []approval.Policy, object string, isIn contentTest, images ...string) []string {
 	status := &rel.Status
 	active := status.Active
 	if active != nil && isIn(&active.RevisionStatus) {
@@ -49,7 +49,7 @@ func warnIfNotServing(rel *v1alpha2.Release, policies []approval.Policy, isIn co
 	details := ". Details: " + wording.DescribeCommand(rel)
 
 	if stopped := describeStoppedRevision(status, isIn); stopped != "" {
-		return []string{"This repeats content of " + stopped + ". " + serves + details}
+		return []string{object + " has the same content as in " + stopped + ". " + serves + details}
 	}
 	if active != nil && !active.Irreversible {
 		if target := active.RedeployableRevision(status.Previous); target != nil && isIn(target) {
@@ -135,7 +135,7 @@ func (w *Webhook) warnIfSpecIsNotServing(ctx context.Context, r *request) error 
 	rel := *r.new
 	rel.Status = ptr.Deref(r.old, v1alpha2.Release{}).Status
 	hasSpec := func(revision *v1alpha2.RevisionStatus) bool { return revision.SpecHash == specHash }
-	warnings := warnIfNotServing(&rel, policies, hasSpec, imageref.All(inlineSpec(r.new), nil)...)
+	warnings := warnIfNotServing(&rel, policies, "Release "+rel.Name, hasSpec, imageref.All(inlineSpec(r.new), nil)...)
 	if len(r.missing) > 0 { // The same apply often creates them next, so they get no line of their own.
 		sentence := fmt.Sprintf("Release %s waits until you create %s", rel.Name, wording.Few(r.missing, 4))
 		warnings = []string{strings.Join(append([]string{sentence}, warnings...), ". ")}
@@ -193,7 +193,7 @@ func (w *ConfigWebhook) warnIfDataIsNotServing(ctx context.Context, req admissio
 		active := ptr.Deref(rel.Status.Active, v1alpha2.ActiveStatus{})
 		candidate := ptr.Deref(rel.Status.Candidate, v1alpha2.CandidateStatus{})
 		if slices.ContainsFunc(active.Config, isThisObject) || slices.ContainsFunc(candidate.Config, isThisObject) {
-			warnings = append(warnings, warnIfNotServing(rel, policies, hasData)...)
+			warnings = append(warnings, warnIfNotServing(rel, policies, kindAndName(req), hasData)...)
 		}
 	}
 	return warnings

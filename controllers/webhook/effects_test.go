@@ -19,7 +19,7 @@ import (
 
 // withoutEffect removes the sentence that each change of a revision gets. TestEffectOfAWrite is about that sentence.
 func withoutEffect(warnings []string) []string {
-	effect := regexp.MustCompile(`^(This change does not serve|This repeats content|Release shop still serves)`)
+	effect := regexp.MustCompile(`^(This change does not serve|\S+ \S+ has the same content|Release shop still serves)`)
 	return slices.DeleteFunc(slices.Clone(warnings), effect.MatchString)
 }
 
@@ -46,13 +46,13 @@ func TestEffectOfAWrite(t *testing.T) {
 		"a new version":        {"v3", unchanged, startsEarly},
 		"the active version":   {"v2", unchanged, ""},
 		"the previous version": {"v1", unchanged, "Release shop still serves v2, and rolls back without approval once all its objects match v1"},
-		"a failed version":     {"v3", stopped(v1alpha2.PhaseFailed), "This repeats content of v3, which failed. Release shop still serves v2"},
-		"a rejected version":   {"v3", stopped(v1alpha2.PhaseRejected), "This repeats content of v3, which was rejected"},
-		"an aborted version":   {"v3", stopped(v1alpha2.PhaseAborted), "This repeats content of v3, which was aborted"},
+		"a failed version":     {"v3", stopped(v1alpha2.PhaseFailed), "Deployment shop has the same content as in v3, which failed. Release shop still serves v2"},
+		"a rejected version":   {"v3", stopped(v1alpha2.PhaseRejected), "Deployment shop has the same content as in v3, which was rejected"},
+		"an aborted version":   {"v3", stopped(v1alpha2.PhaseAborted), "Deployment shop has the same content as in v3, which was aborted"},
 		"a fix":                {"v4", stopped(v1alpha2.PhaseFailed), startsEarly},
 		"a rolled-back version": {"v3", func(rel *v1alpha2.Release, _ *v1alpha2.ApprovalPolicy) {
 			rel.Status.RolledBack = &v1alpha2.RolledBackStatus{RevisionStatus: v1alpha2.RevisionStatus{Version: "v3", SpecHash: "v3"}}
-		}, "This repeats content of v3, which was rolled back"},
+		}, "Deployment shop has the same content as in v3, which was rolled back"},
 		"a first version": {"v1", func(rel *v1alpha2.Release, _ *v1alpha2.ApprovalPolicy) {
 			rel.Status = v1alpha2.ReleaseStatus{}
 		}, startsEarly},
@@ -82,7 +82,7 @@ func TestEffectOfAWrite(t *testing.T) {
 		}}
 		c.setup(rel, &policy)
 		policies := approval.Applicable([]v1alpha2.ApprovalPolicy{policy}, "shop")
-		got := warnIfNotServing(rel, policies, func(revision *v1alpha2.RevisionStatus) bool { return revision.SpecHash == c.version })
+		got := warnIfNotServing(rel, policies, "Deployment shop", func(revision *v1alpha2.RevisionStatus) bool { return revision.SpecHash == c.version })
 		if text := strings.Join(got, ""); !strings.HasPrefix(text, c.want) || len(got) != min(1, len(c.want)) {
 			t.Errorf("%s: got %q, want %q", name, got, c.want)
 		}
@@ -92,7 +92,7 @@ func TestEffectOfAWrite(t *testing.T) {
 func TestAnotherChangeWithARolledBackImageSaysSoFirst(t *testing.T) {
 	rel := manifest()
 	rel.Status.Setbacks = []v1alpha2.Setback{{Kind: v1alpha2.SetbackRollback, By: "mallory", Reason: "it charges twice", Images: []string{"shop:v2"}}}
-	got := warnIfNotServing(rel, nil, func(*v1alpha2.RevisionStatus) bool { return false }, "shop:v2")
+	got := warnIfNotServing(rel, nil, "Deployment shop", func(*v1alpha2.RevisionStatus) bool { return false }, "shop:v2")
 	if want := "Has image shop:v2, which mallory rolled back: “it charges twice”"; len(got) != 2 || got[0] != want {
 		t.Errorf("got %q, want it to begin with %q", got, want)
 	}

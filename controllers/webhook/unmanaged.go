@@ -119,7 +119,8 @@ func (w *Webhook) handleUnmanagedWorkload(ctx context.Context, req admission.Req
 	verdict := rules.Judge(workload.podSpec())
 	if !verdict.Refused() && w.testsActiveVersion(ctx, req, &workload) {
 		return allowed.WithWarnings(kindAndName(req) + " is a hook that runs without approval, and reaches the active version. " +
-			"That is the old one until the promotion. To test the new version, name a post-upgrade Job in spec.checks.postPromotion[].jobRef")
+			"That is the old one until the promotion. " +
+			"To test the new version, name a post-upgrade Job in spec.checks.postPromotion[].jobRef")
 	}
 	if verdict.Allowed {
 		return allowed
@@ -244,7 +245,8 @@ func unmanagedWorkloadWarning(req admission.Request, workload *anyWorkload, verd
 	case hookTime != hook.NoHook && !canWait:
 		return fmt.Sprintf("%s is a hook that no Release can hold, so %s. Turn it off, or %s", name, result, ask)
 	case req.Kind.Kind == "Job":
-		return fmt.Sprintf("%s belongs to no Release, so %s. Name it in a jobRef in spec.prePromotionJobs, or %s", name, result, ask)
+		return fmt.Sprintf("%s belongs to no Release, so %s. Name it in a jobRef in spec.prePromotionJobs, or %s. "+
+			"Helm creates Jobs before a Release, so a new jobRef holds the Job from the next upgrade on", name, result, ask)
 	}
 	return fmt.Sprintf("%s belongs to no Release, so %s. "+
 		"A Release can run only Deployments and CronJobs: use one of these, or %s", name, result, ask)

@@ -95,7 +95,7 @@ func (w *DeploymentWebhook) warnOfSource(
 	warnings = append(warnings, returningClaimWarnings(rel, sent)...)
 
 	ref := v1alpha2.ConfigRef{Kind: cmp.Or(v1alpha2.ConfigKind(req.Kind.Kind), v1alpha2.Deployment), Name: req.Name}
-	return append(warnings, warnIfNotServing(rel, policies, hasSource(sent, ref), imageref.All(after, nil)...)...), nil
+	return append(warnings, warnIfNotServing(rel, policies, kindAndName(req), hasSource(sent, ref), imageref.All(after, nil)...)...), nil
 }
 
 // templateWarnings returns the warnings about a spec. old and before are the Release and its spec before the request, and old can

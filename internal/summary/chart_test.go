@@ -34,3 +34,22 @@ func TestInPlaceWorkloadsWithAServiceAreNotTested(t *testing.T) {
 		t.Errorf("got %v", got)
 	}
 }
+
+func TestAJobFromAnEarlierUpgradeGetsAWarning(t *testing.T) {
+	withImages := func(ofWorkload, ofJob string) *revision.Revision {
+		content := routed("shop=shop")
+		content.Workloads[0].Template.Spec.Containers = []corev1.Container{{Name: "app", Image: ofWorkload}}
+		content.Spec.PrePromotionJobs = []v1alpha2.Step{{Name: "migrate", JobRef: &v1alpha2.HookRef{Name: "migrate"}}}
+		var job v1alpha2.StepJob
+		job.Template.Raw = []byte(`{"spec":{"containers":[{"name":"migrate","image":"` + ofJob + `"}]}}`)
+		content.Hooks = map[string]v1alpha2.StepJob{"migrate": job}
+		return content
+	}
+	const warning = "Runs a Job with image shop:v3, although the workloads have another version of that image"
+	if got := findWarnings(withImages("shop:v3", "shop:v3"), withImages("shop:v4", "shop:v3")); !slices.Contains(got, warning) {
+		t.Errorf("the warnings are %q", got)
+	}
+	if got := findWarnings(withImages("shop:1", "shop:v2"), withImages("shop:2", "shop:v3")); slices.Contains(got, warning) {
+		t.Error("a Job that always has its own tag gets the warning")
+	}
+}

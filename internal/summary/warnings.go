@@ -17,6 +17,7 @@ import (
 	"github.com/countersign/countersign/internal/revision/configcopy"
 	"github.com/countersign/countersign/internal/revision/imageref"
 	"github.com/countersign/countersign/internal/text/wording"
+	"github.com/countersign/countersign/internal/workload/hook"
 )
 
 // warnings collects sentences. A sentence that is true of several places appears once.
@@ -57,6 +58,7 @@ func findWarnings(before, after *revision.Revision) (sentences []string) {
 	for _, section := range revision.Diff(before, after, nil) {
 		w.inspectSection(section)
 	}
+	w.findOutdatedJob(before, after)
 	w.findWhatCanChange(after)
 	if adopts {
 		w.doubtAdoptedConfig(before)
@@ -69,6 +71,15 @@ func findWarnings(before, after *revision.Revision) (sentences []string) {
 		sentences = append(sentences, text)
 	}
 	return sentences
+}
+
+// findOutdatedJob warns of an upgrade that has changed the workloads, but not their migration. before can be nil.
+func (w *warnings) findOutdatedJob(before, after *revision.Revision) {
+	image := hook.ImageWithOtherTag(after.ResolvedSpec())
+	alwaysHasOwnTag := before != nil && hook.ImageWithOtherTag(before.ResolvedSpec()) != ""
+	if image != "" && !alwaysHasOwnTag {
+		w.add(application, "Runs a Job with image %s, although the workloads have another version of that image", image)
+	}
 }
 
 // effectOfStrategy says what changes for a workload that gets a strategy.

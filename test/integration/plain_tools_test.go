@@ -161,7 +161,7 @@ func TestAStoppedTemplateIsNeverRolledOut(t *testing.T) {
 
 			// The pipeline runs again. Helm's own rollback returns to the same template, so it fails too, and uninstalls nothing.
 			out, err := s.helm.try(t, "upgrade", "--install", "shop", s.chart, "--set=tag=v2", "--rollback-on-failure", "--timeout=5s")
-			if err == nil || !strings.Contains(out+err.Error(), "This repeats content of v2, which "+name) {
+			if err == nil || !strings.Contains(out+err.Error(), "Deployment shop has the same content as in v2, which "+name) {
 				t.Errorf("the repeated upgrade ends with %v:\n%s", err, out)
 			}
 			if status := s.Release(t).Status; status.Active.Digest != first || status.Candidate.Digest != digest {

@@ -37,7 +37,8 @@ func (a *application) addSteps() {
 		case problem != "":
 			a.leaveOutside(job, "cannot be a step. "+problem+".")
 		case time == hook.NoHook:
-			a.leaveOutside(job, "runs immediately. To run it after the approval, and for every revision, add it to spec.prePromotionJobs:\n"+
+			a.leaveOutside(job, "runs immediately. "+
+				"To run it after the approval, and for every revision, add it to spec.prePromotionJobs:\n"+
 				"- {"+a.newStepEntry(job, pattern, taken).fields+"}")
 		default:
 			step := a.newStepEntry(job, pattern, taken)

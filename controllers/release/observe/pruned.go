@@ -195,7 +195,7 @@ func (o *Observer) findInHelmRelease(ctx context.Context, namespace string, obje
 	if presence != pruning.Gone || object.Kind == effect.Service {
 		return presence
 	}
-	// A claim or Secret that was cloned, or restored from a backup, has Helm's annotations too. Its data stays unless Helm has really had it.
+	// A cloned or restored claim or Secret has Helm's annotations too. Its data stays unless Helm has really had it.
 	for _, earlier := range slices.Backward(all) {
 		switch o.findInHelmVersion(ctx, &earlier, object) {
 		case pruning.MayRemain:

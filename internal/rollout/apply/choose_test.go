@@ -121,6 +121,17 @@ func TestAReleaseWithoutHooksRemembersNone(t *testing.T) {
 	}
 }
 
+// Helm fails at a Job with a fixed name, after it has changed the Deployment. The team deletes that Job, and upgrades again.
+func TestAHookThatCatchesUpReplacesTheCandidateImmediately(t *testing.T) {
+	n := installed(t)
+	n.pod = podOf("shop:v2")
+	n.propose("v2")
+
+	n.wait(time.Hour)
+	n.createHook("shop:v2")
+	n.wants("a new revision")
+}
+
 func TestTheRestOfAnApplyWaitsForHooksThatRun(t *testing.T) {
 	start := noon.Add(time.Hour)
 	succeeded := func(after time.Duration) world.HookRun {

@@ -77,9 +77,16 @@ func HooksToWatch(w *world.World) (jobs []string) {
 // newest has the new hooks, and earlier has those of a known revision.
 //
 // An apply has failed if one of its hooks has, or if its hook has a new version of the application's image that no workload has got.
+// A hook that gets the version of the workloads completes an apply. Waiting would let people promote them with the earlier migration.
 //
 //guard:i1
 func hooksSettleAt(w *world.World, newest, earlier world.Newest) (settlesAt time.Time, hasFailed bool) {
+	hasOtherTag := hook.ImageWithOtherTag(newest.Spec) != ""
+	hadOtherTag := hook.ImageWithOtherTag(earlier.Spec) != ""
+	if hadOtherTag && !hasOtherTag {
+		return w.Now, false
+	}
+
 	settlesAt = lastWriteTime(hookWrites(w)).Add(hookDelay)
 	for _, run := range w.Hooks.Runs {
 		switch {
@@ -92,7 +99,7 @@ func hooksSettleAt(w *world.World, newest, earlier world.Newest) (settlesAt time
 		}
 	}
 
-	lacksItsCode := hook.ImageWithOtherTag(newest.Spec) != "" && hook.ImageWithOtherTag(earlier.Spec) == ""
+	lacksItsCode := hasOtherTag && !hadOtherTag
 	if lacksItsCode && w.HasPassed(settlesAt) {
 		return time.Time{}, true
 	}

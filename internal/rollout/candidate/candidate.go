@@ -295,7 +295,9 @@ func (c *State) WaitForIdleColor() *effect.Wait {
 	case c.serving.SpecIsRollbackTarget:
 		return effect.WaitFor("the rollback to the previous revision, which somebody applied")
 	case c.serving.KeepsPrevious():
-		return effect.NewWait(v1alpha2.BlockerObservation, "the end of the observation").By(v1alpha2.ActorOperator, "end-observation")
+		request := v1alpha2.EndObservationAnnotation + "=" + c.serving.Active.EndObservationRequest()
+		return effect.NewWait(v1alpha2.BlockerObservation, "the end of the observation").By(v1alpha2.ActorOperator, "end-observation").
+			Advise("An approver can end it now, which gives up the automatic rollback: %s", c.in.AnnotateCommand(request))
 	case c.traffic.IsSwitching() || c.traffic.IsNarrowingSelectors(): // A Service can still select each Pod of the application.
 		return effect.WaitFor("the operator to change the selectors of the Services")
 	case !c.traffic.AllCanceledSwitchesAreFenced():

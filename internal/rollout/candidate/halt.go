@@ -21,7 +21,7 @@ import (
 
 // adviceAfterRollback says how to continue after a rollback. The operator never promotes the same
 // revision again, but another annotation is enough to make a new one.
-const adviceAfterRollback = "To try again, apply a fixed template, or add an annotation to it"
+const adviceAfterRollback = "To try again, apply a fixed template, or add an annotation to the Pod template"
 
 // adviceToRetry is for a message that already has a command, and so cannot have the command for the retry.
 const adviceToRetry = "Apply a fixed template, or retry the candidate"

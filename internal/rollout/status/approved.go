@@ -120,10 +120,11 @@ func (r *report) reviewPendingCondition() condition {
 		reason = v1alpha2.ReasonReviewOverdue
 	}
 	first := r.status.BreakGlassReviews[0]
-	next := "An approver who did not change the revision runs: " + r.in.PluginCommand("review")
+	command := r.in.AnnotateCommand(v1alpha2.ReviewPrefix + "$USER='" + first.ID + ";VERDICT'")
+	next := "An approver who did not change the revision runs this, with the verdict justified or unjustified: " + command
 	subject := approval.Subject{Authors: first.Authors, People: r.in.People}
 	if nobody := approval.WhyNobodyCanReview(r.in.Policies, subject, first.Users()); nobody.Reason != "" {
-		next = "But " + nobody.String() + ". That person runs: " + r.in.PluginCommand("review")
+		next = "But " + nobody.String() + ". That person runs this, with the verdict justified or unjustified: " + command
 	}
 	return conditionTrue(reason, fmt.Sprintf(
 		"The break-glass by %s (%s: %s) needs a review. Until then, approvals cannot promote another candidate. %s",

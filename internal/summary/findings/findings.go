@@ -170,8 +170,8 @@ func (s Input) hookWithOtherTag() []Finding {
 	}
 	return []Finding{{
 		ID:               "HookTag",
-		Problem:          "A hook runs " + image + " as a step, but the application has another version of that image",
-		Advice:           "If the hook is left from another upgrade, run the upgrade or the sync again",
+		Problem:          "A Job in a jobRef has image " + image + ", but the workloads have another version of that image",
+		Advice:           "If that Job is left from an earlier upgrade, delete it, and run the upgrade or the sync again",
 		OnlyForCandidate: true,
 	}}
 }
