@@ -102,7 +102,15 @@ const repeatedRemediation = "spec: {upgrade: {timeout: 30s, remediation: {retrie
 // remediatedVeto repeats a vetoed template, whose rollout fails. Flux rolls back to the same template, which fails too. It must then give
 // up, leave the application serving, and apply the fix.
 func remediatedVeto(t *testing.T, s *shop) {
-	adoption(t, s)
+	release := func(v values) {
+		t.Helper()
+		s.commit(t, v)
+		digest := s.awaitNewCandidate(t)
+		s.approveNow(t, digest, v)
+		s.awaitStableAt(t, digest)
+	}
+	s.startWithoutRelease(t, v1)
+	release(v1)
 	s.commit(t, v2)
 	digest := s.awaitNewCandidate(t)
 	s.Reject(t, framework.Security, digest)
@@ -114,8 +122,7 @@ func remediatedVeto(t *testing.T, s *shop) {
 		t.Errorf("the remediation has ended the veto: %+v", candidate)
 	}
 	s.AwaitServing(t, "shop", v1.version())
-	s.commit(t, v3)
-	s.approveSlowly(t, v3)
+	release(v3)
 }
 
 // leavesAndReturns commits a new version while the chart has no Release. That version waits for the Release and for
