@@ -189,7 +189,7 @@ func TestReviews(t *testing.T) {
 		"Bot":          by(write{by: person(bot, "oidc:qa")}, "sec/61: programs cannot review it", cast, "Bot"),
 		"Digest":       by(qaToo(qa), "a digest names no use", set(review+"bob", another), "NoReview", "no use with this ID waits for a review", "kubectl describe release shop"),
 		"WithRevision": by(qaToo(qa), "a change of the spec in the same request is refused", both(cast, image("shop:2")), "WithChange"),
-		"OddVerdict":   by(qaToo(qa), "a typo must not mean justified", set(review+"bob", "use0;unjustifed"), "Malformed", "<id>;unjustified;<comment>", reviewRun),
+		"OddVerdict":   by(qaToo(qa), "a typo must not mean justified", set(review+"bob", "use0;not-justified"), "Malformed", "<id>;unjustified;<comment>", reviewRun),
 		"NoVerdict":    by(qaToo(qa), "a comment needs a verdict", set(review+"bob", "use0;;fine"), "Malformed", "neither justified nor unjustified"),
 		"LongComment":  by(qaToo(qa), "a comment has a limit", set(review+"bob", "use0;justified;"+strings.Repeat("x", 513)), "Malformed", "the limit is 512"),
 		"TwoLines":     by(qaToo(qa), "a comment has one line", set(review+"bob", "use0;justified;a\nb"), "Malformed", "line breaks"),

@@ -98,12 +98,12 @@ func (c *Collector) Add(r *record.Record, row records.Row) error {
 	if !c.filter.CoversRelease(row) || row.Problem != "" {
 		return nil
 	}
-	switch {
-	case r.Type == record.TypeStart:
+	switch r.Type {
+	case record.TypeStart:
 		c.starts[row.To] = cmp.Or(c.starts[row.To], row.Time)
-	case r.Type == record.TypeSwitch:
+	case record.TypeSwitch:
 		c.addSwitch(r.Switch.Evidence, row)
-	case r.Type == record.TypeAbandonment:
+	case record.TypeAbandonment:
 		c.abandoned.Insert(row.To)
 	}
 	if c.filter.CoversTime(row.Time) {
