@@ -127,7 +127,7 @@ func (v *State) verifyEndpoints() {
 	// This decision may have raised the epoch above that of a Service, which would hide that the status is older.
 	status := v.status
 	status.Epoch = v.in.Release.Status.Epoch
-	revisionIsMissing := status.Active == nil || v.in.StoredRevision(status.Active.Digest) == nil
+	revisionIsMissing := status.Active == nil || v.activeRevisionIsLost()
 
 	for _, finding := range endpoints.Verify(&status, services, pods) {
 		instance := v.in.Instance(finding.Pod.Slot)
@@ -242,11 +242,19 @@ func (v *State) awaitsFirstDeployment(instance *world.Instance) bool {
 	if instance.Exists || isOwnAndTerminating || !instance.Slot.IsInPlace() {
 		return false
 	}
+	if v.activeRevisionIsLost() {
+		return false // The status then lists only the Deployments that exist, so a deleted one would look new.
+	}
 	isThisWorkload := func(entry v1alpha2.InPlaceStatus) bool { return entry.Name == instance.Slot.Workload }
 	if i := slices.IndexFunc(v.in.Release.Status.InPlaceWorkloads, isThisWorkload); i >= 0 {
 		return v.in.Release.Status.InPlaceWorkloads[i].Written == "" && v.status.Active != nil && v.status.Active.CompletionTime == nil
 	}
 	return v.status.Candidate != nil || slices.ContainsFunc(v.status.InPlaceWorkloads, isThisWorkload)
+}
+
+//guard:i25
+func (v *State) activeRevisionIsLost() bool {
+	return v.status.Active != nil && v.in.StoredRevision(v.status.Active.Digest) == nil
 }
 
 // terminate also deletes the Pod's ReplicaSet if that would replace the Pod, and owns no Pod that has to stay.

@@ -177,6 +177,8 @@ func TestPromotedPodsThatOutliveTheirDeployment(t *testing.T) {
 		{"a CronJob has taken its name", mailIsCronJob, "delete set-x delete x Promoted"},
 		{"the Pod drains", All(mailIsRemoved, xTerminates), "Promoted"},
 		{"the revision is missing", NothingStored, "Promoted"},
+		{"a candidate would create the Deployment", WithCandidate, "terminate x 30s set-x Promoted"},
+		{"without the revision, it may not be new", All(WithCandidate, NothingStored), "Promoted"},
 	})
 }
 
