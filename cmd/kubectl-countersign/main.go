@@ -32,6 +32,7 @@ func main() {
 	flags := genericclioptions.NewConfigFlags(false)
 	terminal := command.Terminal{
 		Interactive: term.IsTerminal(int(os.Stdin.Fd())) && term.IsTerminal(int(os.Stdout.Fd())),
+		IsScreen:    term.IsTerminal(int(os.Stdout.Fd())),
 		Color:       term.IsTerminal(int(os.Stdout.Fd())) && os.Getenv("NO_COLOR") == "",
 	}
 	root := command.New(streams, terminal, session.FromFlags(flags, streams))

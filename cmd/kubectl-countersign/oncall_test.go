@@ -42,18 +42,18 @@ func TestEachCommandThatMovesTrafficAsks(t *testing.T) {
 	}{
 		"rollback shop":                      {"waiting", previous, "from v1 to revision 0"},
 		"undo shop":                          {"waiting", previous, "from v1 to revision 0"},
-		"reinstate shop":                     {"rolled-back", crashed, "v2 failed its check live at 10:39 UTC. This moves the traffic of shop in namespace shop from v1 to v2"},
+		"reinstate shop":                     {"rolled-back", crashed, "v1 → v2\n  ! v2 failed its check live at 10:39 UTC"},
 		"approve shop --digest " + candidate: {"waiting", nil, "from v1 to v2"},
 		"withdraw shop":                      {"vetoed", nil, "from v1 to v2"},
 		"resume shop":                        {"waiting", paused, "from v1 to v2"},
-		"abort shop":                         {"waiting", func(rel *v1alpha2.Release) { rel.Status.Phase = v1alpha2.PhasePromoting }, "from v2 back to v1"},
+		"abort shop":                         {"waiting", func(rel *v1alpha2.Release) { rel.Status.Phase = v1alpha2.PhasePromoting }, "from v2 to v1"},
 		"retry shop":                         {"waiting", failed, "from v1 to v2"},
 	} {
 		t.Run(command, func(t *testing.T) {
 			s := sitAt(t, c.scene, c.change)
 			before := s.release(t)
 			command := strings.Replace(command, candidate, before.Status.Candidate.Digest, 1)
-			s.wants(t, strings.NewReader("\n"), command, false, c.want, "[y/N]")
+			s.wants(t, strings.NewReader("\n"), command, false, c.want, "[y/N]", " → ")
 			if s.release(t).ResourceVersion != before.ResourceVersion {
 				t.Error("it changed the Release without a yes")
 			}
@@ -100,7 +100,7 @@ func TestHabitsAfterARollback(t *testing.T) {
 	if s.release(t).ResourceVersion != before {
 		t.Error("a habit has changed the Release")
 	}
-	s.wants(t, nil, "status shop", true, "shop: Rolled back\nUsers get v1 again. v2 failed its check live", "Before the rollback of v2: Pod shop-1 answered 503")
+	s.wants(t, nil, "status shop", true, "shop: Rolled back\nHealth: Healthy\nUsers get v1 again. v2 failed its check live", "Before the rollback of v2: Pod shop-1 answered 503")
 }
 
 func TestStatusShowsTheCrashBehindARollback(t *testing.T) {
@@ -140,7 +140,7 @@ func TestStatusShowsTheWorstPods(t *testing.T) {
 	s := sitAt(t, "waiting", nil)
 	for i := range 30 {
 		pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{
-			Namespace: "shop", Name: fmt.Sprint("shop-", 10+i), Labels: map[string]string{v1alpha2.ReleaseLabel: "shop", v1alpha2.ColorLabel: "blue"},
+			Namespace: "shop", Name: fmt.Sprint("shop-", 10+i), Labels: v1alpha2.Slot{Workload: "shop", Color: v1alpha2.Blue}.Labels("shop"),
 		}}
 		pod.Status.Conditions = []corev1.PodCondition{{Type: corev1.PodReady, Status: corev1.ConditionTrue}}
 		pod.Status.ContainerStatuses = []corev1.ContainerStatus{{RestartCount: int32(i % 2)}}
@@ -152,7 +152,7 @@ func TestStatusShowsTheWorstPods(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	s.wants(t, nil, "status shop", true, "shop-30  CrashLoopBackOff", "1 restart\n", "and 28 more Pods, with 14 restarts")
+	s.wants(t, nil, "status shop", true, "├─ shop-30 ", "CrashLoopBackOff", "1 restart\n", "and 28 more Pods, with 14 restarts")
 }
 
 func TestDailyWorkNeedsTenTerms(t *testing.T) {

@@ -6,12 +6,12 @@
 //
 //	shop 1.4 → 1.5
 //	! Can read a new Secret: payments-admin
-//	What changes      1 image, 2 settings, 1 Secret
-//	Why               The author writes: “Add the wishlist”
-//	Who wrote it      dana
-//	What was tested   It passed the check smoke
-//	Can it be undone  Yes. It is rolled back automatically if its Pods or checks fail within 10 minutes
-//	Who must agree    alice has approved. Still needed: 1 approval from product
+//	Changes             1 image, 2 settings, 1 Secret
+//	Reason              The author writes: “Add the wishlist”
+//	Authors             dana
+//	Tests               It passed the check smoke
+//	Reversible          Yes. It is rolled back automatically if its Pods or checks fail within 10 minutes
+//	Required approvals  alice has approved. Still needed: 1 approval from product
 //
 // An author must not be able to keep a change out of the summary. So the package goes through each difference that
 // revision.Diff finds. A known field gets a plain name, and everything else appears under the name of its field.
@@ -94,13 +94,13 @@ func Of(before, after *revision.Revision, changes []Change, facts Facts) Summary
 	}
 	s.Warnings = append(s.Warnings, warnOfUnmanagedWorkloads(facts.UnmanagedWorkloads)...)
 	if others := describeUnmanagedWorkloads(facts.UnmanagedWorkloads); others != "" {
-		s.Answers = append(s.Answers, Answer{"What is left out", others})
+		s.Answers = append(s.Answers, Answer{"Not covered", others})
 	}
 	s.Answers = append(s.Answers,
-		Answer{"Why", facts.describeReason()},
-		Answer{"Who wrote it", facts.describeAuthors()},
-		Answer{"What was tested", facts.describeTests() + describeUntestedWorkloads(after)},
-		Answer{"Can it be undone", undo},
+		Answer{"Reason", facts.describeReason()},
+		Answer{"Authors", facts.describeAuthors()},
+		Answer{"Tests", facts.describeTests() + describeUntestedWorkloads(after)},
+		Answer{"Reversible", undo},
 	)
 	if compatibility := describeCompatibility(cmp.Or(before, after.AdoptedAndRunning()), after); compatibility != "" {
 		s.Answers = append(s.Answers, Answer{"Compatibility", compatibility})
@@ -108,7 +108,7 @@ func Of(before, after *revision.Revision, changes []Change, facts Facts) Summary
 	if len(facts.Preconditions) > 0 {
 		s.Answers = append(s.Answers, Answer{"Preconditions", facts.describePreconditions()})
 	}
-	s.Answers = append(s.Answers, Answer{"Who must agree", facts.Decision})
+	s.Answers = append(s.Answers, Answer{"Required approvals", facts.Decision})
 	return s
 }
 
@@ -134,7 +134,7 @@ func OfContent(before, after *revision.Revision, changes []Change) Summary {
 	return Summary{
 		Title:    titleOf(cmp.Or(before, after.Adopted), after),
 		Warnings: findWarnings(before, after),
-		Answers:  []Answer{{"What changes", countChanges(changes)}},
+		Answers:  []Answer{{"Changes", countChanges(changes)}},
 		Changes:  changes,
 		LeftOut:  describeLeftOut(changes),
 	}

@@ -299,3 +299,18 @@ func TestDescribeAutomaticRollback(t *testing.T) {
 		}
 	}
 }
+
+func TestAVersionReadsWellInASentence(t *testing.T) {
+	for tag, want := range map[string]string{
+		"":       "revision 7",
+		"1":      "version 1",
+		"1.4":    "1.4",
+		"latest": "latest (revision 7)",
+		"3f2a9c1d5e7b8a6c4d2e0f1a3b5c7d9e8f6a4b2c":     "3f2a9c1",
+		"sha-3f2a9c1d5e7b8a6c4d2e0f1a3b5c7d9e8f6a4b2c": "sha-3f2a9c1",
+	} {
+		if got := NameVersion(tag, 7); got != want {
+			t.Errorf("tag %q is called %q, want %q", tag, got, want)
+		}
+	}
+}

@@ -5,6 +5,8 @@ package summary
 
 import (
 	"fmt"
+	"regexp"
+	"strings"
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha2"
@@ -14,13 +16,29 @@ import (
 // maxVersionLength keeps a tag such as the ID of a commit from filling a phone's screen.
 const maxVersionLength = 24
 
-// NameVersion returns what people call a revision: the tag of its image, or else its number.
+var (
+	onlyDigits = regexp.MustCompile(`^[0-9]+$`)
+	// longCommit matches a tag with a Git hash, such as sha-HASH from docker/metadata-action. The group has Git's usual abbreviation.
+	longCommit = regexp.MustCompile(`^((?:[a-z]+-)?[0-9a-f]{7})[0-9a-f]{13,}$`)
+)
+
+// NameVersion returns what people call a revision: the tag of its image, or else its number. The name has to work in a sentence, so
+// the tags 1 and latest become "version 1" and "latest (revision 7)".
 func NameVersion(version string, number int64) string {
-	if version == "" {
+	switch {
+	case version == "":
 		return fmt.Sprintf("revision %d", number)
+	case version == "latest":
+		return fmt.Sprintf("latest (revision %d)", number)
+	case onlyDigits.MatchString(version):
+		return "version " + wording.Shorten(version, maxVersionLength)
 	}
+	version = longCommit.ReplaceAllString(version, "$1")
 	return wording.Shorten(version, maxVersionLength)
 }
+
+// InColumn shortens the name of a version for a place whose heading already says that it is one.
+func InColumn(name string) string { return strings.TrimPrefix(name, "version ") }
 
 // Versions names the revisions of a Release so that people can tell them apart. If only a setting has changed, two revisions
 // have the same tag, and their names are like "1.4 (revision 7)". A name is empty if the status lacks that revision.

@@ -126,13 +126,13 @@ func TestPluginFollowsSeveralBlueGreenWorkloads(t *testing.T) {
 	s.propose(t, "v2", `apps: {shop: {}, api: {}}, release: {services: [{name: shop}, {name: api}],
 		workloads: [{name: shop}, {name: api}, {name: search, optional: true}]}`)
 	p.says(t, "dev", true, words("wait shop --for tested --timeout 2m"), "is tested")
-	p.says(t, "alice", true, words("status shop"), "(active): 1/1 Pods ready, ", "(candidate): 2/2 Pods ready (shop 1/1, api 1/1)", "api-active")
+	p.says(t, "alice", true, words("status shop"), "(active, blue)", "(preview, green)", "Deployment shop-green", "Deployment api-green", "api-active")
 	p.says(t, "alice", true, words("diff shop"),
 		"Changes the strategy of workload api from InPlace to BlueGreen", "Deployment api\n", "adjacent versions must be compatible")
 
 	s.AwaitActive(t, s.voteAtGate(t))
 	s.AwaitStable(t)
-	p.says(t, "alice", true, words("status shop"), "(active): 2/2 Pods ready (")
+	p.says(t, "alice", true, words("status shop"), "(active, green)", "Deployment shop-green", "Deployment api-green")
 	s.allow(t, s.Namespace, "release-owner", email("dev"))
 	p.says(t, "dev", true, words("leave shop"), "runs without Countersign")
 	s.awaitReached(t, "shop", "shop:v2")

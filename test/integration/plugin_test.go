@@ -160,7 +160,7 @@ func (p *pluginCommand) firstRevision(t *testing.T) string {
 	p.says(t, "bob", true, words("approve shop --digest "+digest), email("bob")+" approved candidate ")
 	p.AwaitActive(t, digest)
 	p.AwaitStable(t)
-	p.says(t, "bob", true, words("status shop"), "Stable", "(active)")
+	p.says(t, "bob", true, words("status shop"), "Stable", "(active, ")
 	p.says(t, "bob", true, words("history shop"), "Promote", email("alice"))
 	return digest
 }

@@ -70,7 +70,7 @@ func (p *plugin) reviewBreakGlass(ctx context.Context, s *session.Session, w *vi
 			return err
 		}
 	}
-	if err := p.confirmRemovalOfBlocker(rel); err != nil {
+	if err := p.confirmRemovalOfBlocker(ctx, s, rel); err != nil {
 		return err
 	}
 	if err := s.Review(ctx, rel, person.User, r.ID, verdict, comment); err != nil {

@@ -39,6 +39,8 @@ type plugin struct {
 type Terminal struct {
 	// Interactive is true if the plugin can ask the user to confirm.
 	Interactive bool
+	// IsScreen is true if the output goes to a terminal, which can be redrawn.
+	IsScreen bool
 	// Color is true if the output may have colors.
 	Color bool
 }

@@ -5,6 +5,7 @@ package command
 
 import (
 	"bufio"
+	"context"
 	"errors"
 	"fmt"
 	"strings"
@@ -12,7 +13,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/countersign/countersign/api/v1alpha2"
-	"github.com/countersign/countersign/internal/summary"
+	"github.com/countersign/countersign/internal/client/session"
+	"github.com/countersign/countersign/internal/client/view"
 	"github.com/countersign/countersign/internal/text/wording"
 )
 
@@ -47,23 +49,28 @@ func (p *plugin) confirmTraffic(format string, args ...any) error {
 	return p.askToConfirm(wording.OneLine(fmt.Sprintf(format, args...)), "", "")
 }
 
+// confirmMove is confirmTraffic with the consequences before the question.
+func (p *plugin) confirmMove(ctx context.Context, s *session.Session, rel *v1alpha2.Release, to view.Destination, question string) error {
+	if !p.asksAboutTraffic() {
+		return nil
+	}
+	move := s.ReadMove(ctx, rel, to)
+	p.printLine("%s", move.Text(p.outputStyle()))
+	return p.confirmTraffic(question, describeMove(rel, move.From, move.To))
+}
+
 // confirmRemovalOfBlocker is for a command that can end the last wait of a candidate, such as resume. It does not ask if the
 // candidate still needs an approval, because the approver then gets that question.
-func (p *plugin) confirmRemovalOfBlocker(rel *v1alpha2.Release) error {
+func (p *plugin) confirmRemovalOfBlocker(ctx context.Context, s *session.Session, rel *v1alpha2.Release) error {
 	candidate := rel.Status.Candidate
 	blockers := rel.Status.Blockers
 	switch {
 	case candidate == nil || candidate.Halted != nil || blockers.Find(v1alpha2.ReasonAwaitingApproval) != nil:
 		return nil
 	case blockers.Find(v1alpha2.ReasonRejected) != nil: // A veto hides the other blockers.
-		return p.confirmTraffic("If the candidate has its approvals, this moves %s. Continue?", describePromotion(rel))
+		return p.confirmMove(ctx, s, rel, view.ToCandidate, "If the candidate has its approvals, this moves %s. Continue?")
 	}
-	return p.confirmTraffic("The candidate waits for no approval, so this can move %s. Continue?", describePromotion(rel))
-}
-
-func describePromotion(rel *v1alpha2.Release) string {
-	versions := summary.VersionsOf(&rel.Status)
-	return describeMove(rel, versions.Active, versions.Candidate)
+	return p.confirmMove(ctx, s, rel, view.ToCandidate, "The candidate waits for no approval, so this can move %s. Continue?")
 }
 
 // describeMove returns, for example, "the traffic of shop in namespace prod from 1.4 to 1.5". from is empty for a first version.

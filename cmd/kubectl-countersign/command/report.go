@@ -45,7 +45,7 @@ func (p *plugin) statusCommand() *cobra.Command {
 	}
 	chosen.addFlags(cmd)
 	cmd.Flags().BoolVar(&partial, "partial", false, "Succeed even if a cluster does not answer")
-	cmd.Flags().BoolVarP(&watch, "watch", "w", false, "Print the state again after each change")
+	cmd.Flags().BoolVarP(&watch, "watch", "w", false, "Update the state after each change")
 	return cmd
 }
 
@@ -106,7 +106,7 @@ func (p *plugin) printStatusIfChanged(ctx context.Context, s *session.Session, n
 	}
 	switch {
 	case *last == "": // the first status needs no separator
-	case p.terminal.Color:
+	case p.terminal.IsScreen:
 		_, _ = fmt.Fprint(p.Out, "\x1b[H\x1b[2J") // clear the screen
 	default:
 		p.printLine("---")
@@ -140,7 +140,7 @@ func (p *plugin) diffCommand() *cobra.Command {
 		}
 		return p.printReport(all)
 	}
-	return p.newSelectionCommand("diff", "Show what the candidate changes", run)
+	return p.newSelectionCommand("diff", "Show what the candidate changes, or else what the last switch has changed", run)
 }
 
 func readDiff(ctx context.Context, chosen chosenRelease) (view.Diff, error) {
@@ -148,7 +148,7 @@ func readDiff(ctx context.Context, chosen chosenRelease) (view.Diff, error) {
 	if err != nil {
 		return view.Diff{}, err
 	}
-	if err := chosen.session.ReadCandidateChanges(ctx, w); err != nil {
+	if err := chosen.session.ReadDiff(ctx, w); err != nil {
 		return view.Diff{}, err
 	}
 	return view.DiffOf(w), nil

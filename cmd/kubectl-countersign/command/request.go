@@ -13,6 +13,7 @@ import (
 	"github.com/countersign/countersign/api/v1alpha2"
 	"github.com/countersign/countersign/internal/approval"
 	"github.com/countersign/countersign/internal/client/session"
+	"github.com/countersign/countersign/internal/client/view"
 	"github.com/countersign/countersign/internal/summary"
 	"github.com/countersign/countersign/internal/text/wording"
 )
@@ -35,10 +36,7 @@ func (p *plugin) rollbackCommand() *cobra.Command {
 			return err
 		}
 		versions := summary.VersionsOf(&rel.Status)
-		if previous := rel.Status.Previous; previous != nil && previous.Unhealthy != "" && p.asksAboutTraffic() {
-			p.printLine("Warning: %s is not healthy. %s", versions.Previous, wording.OneLine(previous.Unhealthy))
-		}
-		if err := p.confirmTraffic("This moves %s. Roll back?", describeMove(rel, versions.Active, versions.Previous)); err != nil {
+		if err := p.confirmMove(ctx, s, rel, view.ToPrevious, "This moves %s. Roll back?"); err != nil {
 			return err
 		}
 		confirmation := fmt.Sprintf("Requested a rollback from %s to %s.", versions.Active, versions.Previous)
@@ -64,12 +62,9 @@ func (p *plugin) reinstateCommand() *cobra.Command {
 }
 
 func (p *plugin) reinstate(ctx context.Context, s *session.Session, rel *v1alpha2.Release) error {
-	versions := summary.VersionsOf(&rel.Status)
-	version := versions.RolledBack
+	version := summary.VersionsOf(&rel.Status).RolledBack
 	if rel.Status.WhyNotReinstatable(s.Now()) == "" { // otherwise, PrepareReinstatement says why
-		failure := summary.DescribeRollback(&rel.Status, s.Now())
-		move := describeMove(rel, versions.Active, version)
-		if err := p.confirmTraffic("%s. This moves %s again. Reinstate %s?", failure, move, version); err != nil {
+		if err := p.confirmMove(ctx, s, rel, view.ToRolledBack, "This moves %s again. Reinstate?"); err != nil {
 			return err
 		}
 	}
@@ -93,7 +88,9 @@ func (p *plugin) endObservationCommand() *cobra.Command {
 		p.printLine("If %s is broken, roll back instead, which also lets %s start: %s",
 			versions.Active, versions.Candidate, wording.PluginCommand(rel, "rollback"))
 		if !yes {
-			p.printLine("When the candidate has its checks and approvals, the operator moves %s.", describePromotion(rel))
+			move := s.ReadMove(ctx, rel, view.ToCandidate)
+			p.printLine("%s", move.Text(p.outputStyle()))
+			p.printLine("When the candidate has its checks and approvals, the operator moves %s.", describeMove(rel, move.From, move.To))
 			if err := p.askToConfirm("End the observation of "+versions.Active+"?", "--yes", "Add --yes if you want this"); err != nil {
 				return err
 			}
@@ -149,13 +146,13 @@ func (p *plugin) candidateCommand(verb, short, key string) *cobra.Command {
 		}
 		if key == v1alpha2.RetryAnnotation && c.Halted != nil && c.Halted.Retryable() {
 			const question = "After new checks and the approvals that the policy requires, this moves %s. Retry?"
-			if err := p.confirmTraffic(question, describePromotion(rel)); err != nil {
+			if err := p.confirmMove(ctx, s, rel, view.ToCandidate, question); err != nil {
 				return err
 			}
 		}
 		if key == v1alpha2.AbortAnnotation && rel.Status.Phase == v1alpha2.PhasePromoting && versions.Active != "" {
-			const question = "The switch has begun, so this can move traffic from %s back to %s. Abort?"
-			if err := p.confirmTraffic(question, versions.Candidate, versions.Active); err != nil {
+			const question = "The switch has begun, so this can move %s. Abort?"
+			if err := p.confirmMove(ctx, s, rel, view.ToActive, question); err != nil {
 				return err
 			}
 		}
@@ -171,11 +168,11 @@ func (p *plugin) pauseCommand(verb, short string, paused bool) *cobra.Command {
 			return nil
 		}
 		if !paused {
-			if err := p.confirmRemovalOfBlocker(rel); err != nil {
+			if err := p.confirmRemovalOfBlocker(ctx, s, rel); err != nil {
 				return err
 			}
 		}
-		if err := s.Patch(ctx, rel, map[string]any{"spec": map[string]any{"paused": paused}}); err != nil {
+		if err := s.Act(ctx, rel, verb, ""); err != nil {
 			return err
 		}
 		p.printLine("spec.paused of Release %s is now %t.\nIf a GitOps tool manages the Release, make the same change in Git.",

@@ -98,7 +98,7 @@ func (p *plugin) runBatch(cmd *cobra.Command, o *batchOptions, args []string) er
 		confirmedByFlag = hasDigests && (b.Verb == session.VerbReject || !p.asksAboutTraffic())
 	}
 	if !confirmedByFlag && !b.Blocked() && b.Count(view.StateReady) > 0 {
-		if err := p.confirmBatch(b); err != nil {
+		if err := p.confirmBatch(ctx, b); err != nil {
 			return err
 		}
 		if isVote {
@@ -184,8 +184,19 @@ var phrases = map[session.Verb]struct {
 	session.VerbBreakGlass: {"Use break-glass for", "Used break-glass for", "Ask another person to review it", "review"},
 }
 
+func (p *plugin) printRollbacks(ctx context.Context, b *session.Batch) {
+	for i, move := range b.ReadRollbacks(ctx) {
+		if move.To != "" {
+			p.printLine("== %s: %s", b.Items[i].Label(), move.Text(p.outputStyle()))
+		}
+	}
+}
+
 // confirmBatch lists the Releases, and asks the only question.
-func (p *plugin) confirmBatch(b *session.Batch) error {
+func (p *plugin) confirmBatch(ctx context.Context, b *session.Batch) error {
+	if b.Verb == session.VerbRollback {
+		p.printRollbacks(ctx, b)
+	}
 	_, _ = fmt.Fprint(p.Out, b.Members().Text(p.outputStyle()))
 	what := wording.Plural(b.Count(view.StateReady), "Release")
 	if b.Verb == session.VerbRollback {
@@ -196,7 +207,7 @@ func (p *plugin) confirmBatch(b *session.Batch) error {
 	}
 	for _, it := range b.Items {
 		if it.Diff != nil && it.Diff.Summary != nil && it.Diff.Summary.LeftOut != "" {
-			p.printLine("Release %s: %s. The command diff shows every line.", it.Name, it.Diff.Summary.LeftOut)
+			p.printLine("Release %s: %s. The command diff has the full diff.", it.Name, it.Diff.Summary.LeftOut)
 		}
 		if it.State == view.StateReady && b.Verb != session.VerbReject {
 			p.printLine("A promotion moves %s.", describeMove(it.Release, it.Versions.Active, it.Versions.Candidate))

@@ -31,7 +31,7 @@ func (p *plugin) withdrawCommand() *cobra.Command {
 		}
 		voted := rel.Annotations[v1alpha2.VotePrefix+slot]
 		if strings.HasPrefix(voted, v1alpha2.RejectPrefix) {
-			if err := p.confirmRemovalOfBlocker(rel); err != nil {
+			if err := p.confirmRemovalOfBlocker(ctx, s, rel); err != nil {
 				return err
 			}
 		}

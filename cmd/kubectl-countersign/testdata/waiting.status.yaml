@@ -33,6 +33,7 @@ colors:
   version: v1
   workloads:
   - name: shop
+    object: shop-blue
     ready: 1
     replicas: 1
 - about: since 2026-12-27 10:39:38 UTC
@@ -41,20 +42,22 @@ colors:
   color: green
   digest: sha256:f8d0aa6a54e7847f55eaf4ef746919dfdbc432c94c87cdb44200023934409721
   name: v2
+  previewServices:
+  - shop-preview
   ready: 1
   replicas: 1
   revisionNumber: 2
   role: candidate
-  services:
-  - shop-preview
   version: v2
   workloads:
   - name: shop
+    object: shop-green
     ready: 1
     replicas: 1
 excluded:
 - user: dev@example.com
   why: changed the candidate
+health: Healthy
 name: shop
 namespace: shop
 next:
@@ -70,7 +73,7 @@ outcome:
   headline: Users get v1
   next: v2 waits for 1 approval from security
 phase: AwaitingApproval
-state: Waits for approval
+state: Awaiting approval
 version: v1
 votes:
 - comment: CHG-481, tested on stage

@@ -23,6 +23,7 @@ import (
 	"github.com/countersign/countersign/api/v1alpha2"
 	"github.com/countersign/countersign/internal/approval/record"
 	"github.com/countersign/countersign/internal/client/records"
+	"github.com/countersign/countersign/internal/client/theme"
 )
 
 // Kinds are the values of Query.Kind.
@@ -180,8 +181,20 @@ func (l *List) Print(out, aside io.Writer, format string) error {
 	}
 	if l.query.Kind != "control" && l.query.Kind != "inventory" {
 		d.Summary = totals.Summary().Text()
+		d.Totals = totalsOf(totals.Summary())
 	}
 	return errors.Join(d.print(out, aside, format), l.err)
+}
+
+func totalsOf(s records.Summary) []theme.Total {
+	return []theme.Total{
+		{Label: "New versions", Value: fmt.Sprint(s.Releases)},
+		{Label: "Standard changes", Value: fmt.Sprint(s.Standard)},
+		{Label: "Rollbacks", Value: fmt.Sprint(s.Rollbacks)},
+		{Label: "Emergencies", Value: fmt.Sprint(s.Emergencies)},
+		{Label: "Not reviewed", Value: fmt.Sprint(s.Unreviewed), IsBad: s.Unreviewed > 0},
+		{Label: "Unjustified", Value: fmt.Sprint(s.Unjustified), IsBad: s.Unjustified > 0},
+	}
 }
 
 func (l *List) shownCells(cellsOf func(records.Row) []string) iter.Seq[[]string] {

@@ -17,6 +17,8 @@ import (
 	"strings"
 	"time"
 	"unicode/utf8"
+
+	"github.com/countersign/countersign/internal/client/theme"
 )
 
 // Formats are the output formats, besides the table for an empty string.
@@ -25,8 +27,10 @@ var Formats = []string{"wide", "csv", "json", "html"}
 // document is a list or a sample, for people.
 type document struct {
 	Title, Summary string
-	Sections       []section
-	Verification   *Verification
+	// Totals begin the HTML file.
+	Totals       []theme.Total
+	Sections     []section
+	Verification *Verification
 }
 
 // section is a table, or a text such as the content of a revision.
@@ -47,7 +51,7 @@ func (d document) print(out, aside io.Writer, format string) error {
 	switch format {
 	case "html":
 		funcs := template.FuncMap{"printable": makePrintable}
-		page := template.Must(template.New("").Funcs(funcs).Parse(pageTemplate))
+		page := template.Must(template.New("").Funcs(theme.Funcs()).Funcs(funcs).Parse(pageTemplate))
 		err = page.Execute(w, d)
 	case "csv":
 		err = d.printCSV(w)

@@ -96,7 +96,7 @@ func TestASampleBeginsWithWhatChanged(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			summary, rest, _ := strings.Cut(shown(t, c.dir, Selector{Record: c.record}, ""), fmt.Sprintf("What record %d changed\n", c.record))
 			if c.record != rollbackAt {
-				has(t, summary, "What changes", "“Add invoices”", "passed the check smoke", "Can it be undone", "approved by")
+				has(t, summary, "Changes", "“Add invoices”", "passed the check smoke", "Reversible", "approved by")
 			}
 			first, _, _ := strings.Cut(rest, "\n\n")
 			has(t, first, c.note)

@@ -15,6 +15,7 @@ import (
 	"text/tabwriter"
 	"time"
 
+	"github.com/countersign/countersign/internal/client/theme"
 	"github.com/countersign/countersign/internal/text/wording"
 )
 
@@ -72,8 +73,8 @@ func (r *Report) Print(out io.Writer, format string) error {
 		encoder.SetIndent("", "  ")
 		return encoder.Encode(r)
 	case "html":
-		page := template.Must(template.New("").Parse(pageTemplate))
-		return page.Execute(out, map[string]any{"Report": r, "Tables": tables})
+		page := template.Must(template.New("").Funcs(theme.Funcs()).Parse(pageTemplate))
+		return page.Execute(out, map[string]any{"Report": r, "Totals": r.totals(), "Tables": tables})
 	}
 
 	w := bufio.NewWriter(out) // it keeps the first error
@@ -115,6 +116,17 @@ func (r *Report) Title() string {
 
 // Source says how far a reader can trust the figures.
 func (r *Report) Source() string { return strings.Join(r.Verification.Lines(), " ") }
+
+func (r *Report) totals() []theme.Total {
+	return []theme.Total{
+		{Label: "Releases", Value: fmt.Sprint(r.Total.Releases)},
+		{Label: "Lead time", Value: formatDuration(r.Total.LeadTime)},
+		{Label: "Failure rate", Value: formatShare(r.Total.FailureRate)},
+		{Label: "Recovery time", Value: formatDuration(r.Total.RecoveryTime)},
+		{Label: "No hand-off", Value: formatShare(r.Total.WithoutHandOff)},
+		{Label: "Emergencies", Value: fmt.Sprint(r.Total.Emergencies)},
+	}
+}
 
 func (r *Report) rulesTable() table {
 	t := table{

@@ -170,7 +170,7 @@ func (v *visit) groupWaitingReleases(ctx context.Context, page *inboxPage) error
 		switch {
 		case r.Seat != "":
 			page.WaitingForYou = append(page.WaitingForYou, r)
-		case r.Wrong || needsReview:
+		case r.Wrong || r.Health.IsBad() || needsReview:
 			page.NeedAttention = append(page.NeedAttention, r)
 		default:
 			page.InProgress = append(page.InProgress, r)

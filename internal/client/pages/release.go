@@ -19,7 +19,6 @@ import (
 	"github.com/countersign/countersign/internal/approval"
 	"github.com/countersign/countersign/internal/client/session"
 	"github.com/countersign/countersign/internal/client/view"
-	"github.com/countersign/countersign/internal/revision"
 	"github.com/countersign/countersign/internal/summary"
 	"github.com/countersign/countersign/internal/text/wording"
 )
@@ -41,12 +40,15 @@ type releasePage struct {
 	IsRolledBack bool
 	// Reviewed has the changes of each review of the person.
 	Reviewed []view.Diff
-	// OffersBreakGlass is true if the person can use break-glass, and it would help.
-	OffersBreakGlass bool
+	// Actions are those that apply, and that the user may take.
+	Actions []view.Action
+	// Environments begins with blue, so that a switch moves the traffic and not the boxes.
+	Environments []view.Color
+	Events       []view.Event
+	// LatestSwitch is the epoch at which the active revision got the traffic, or 0.
+	LatestSwitch int64
 	// Preview is where people can try the candidate, or nil.
 	Preview *url.URL
-	// PreviewServices reach the candidate's blue/green workloads.
-	PreviewServices []string
 	// Refusal says why the vote or request was not saved, or is empty.
 	Refusal string
 	// Comment is the comment or reason that the person typed.
@@ -55,14 +57,6 @@ type releasePage struct {
 
 func (v *visit) serveRelease(ctx context.Context) error {
 	return v.readAndShowRelease(ctx, "", v.takeDraft())
-}
-
-func (v *visit) serveHistory(ctx context.Context) error {
-	rel, err := v.session.Release(ctx, v.r.PathValue("name"))
-	if err != nil {
-		return err
-	}
-	return v.renderPage(http.StatusOK, "history", frame{Title: "History of " + rel.Name, Page: view.HistoryOf(&view.World{Release: *rel})})
 }
 
 // takeDraft returns the comment that the person typed before their login expired, or an empty string.
@@ -82,9 +76,14 @@ func (v *visit) readAndShowRelease(ctx context.Context, refusal, comment string)
 	w.Person = new(*v.person)
 	w.People = v.People
 	w.Logins = v.Logins
-	if err := cmp.Or(v.session.ReadPerson(ctx, w), v.session.ReadCandidateChanges(ctx, w)); err != nil {
+	if err := v.session.ReadPerson(ctx, w); err != nil {
 		return err
 	}
+	if err := v.session.ReadDiff(ctx, w); err != nil { // The page says which content is missing, and still offers a rollback.
+		w.NoteUnread("The changes could not be read: " + session.OneLine(err, ""))
+	}
+	v.session.ReadPods(ctx, w)
+	v.session.ReadEvents(ctx, w)
 	// A page reads at most configBytes. The reviews come last, so that they cannot use up the room for the candidate.
 	for _, r := range view.YouOf(w).Reviews {
 		if err := v.session.ReadChanges(ctx, w, w.Before(r), r.Digest); err != nil {
@@ -105,6 +104,7 @@ func (v *visit) showRelease(w *view.World, refusal, comment string) error {
 		Progress:     view.ProgressOf(w),
 		IsComplete:   v.r.URL.Query().Has("complete"),
 		IsRolledBack: w.IsRolledBack(),
+		Events:       w.Events,
 		Refusal:      refusal,
 		Comment:      comment,
 	}
@@ -115,8 +115,10 @@ func (v *visit) showRelease(w *view.World, refusal, comment string) error {
 	} else {
 		layOutDiff(&page.Diff)
 	}
-	isBreakGlass := func(c view.Command) bool { return c.Verb == "break-glass" }
-	page.OffersBreakGlass = page.Diff.Unseen == "" && slices.ContainsFunc(page.Next, isBreakGlass)
+	page.Actions = slices.DeleteFunc(view.ActionsOf(w), func(action view.Action) bool { return !page.You.May(action) })
+	page.Environments = environmentsOf(page.Colors)
+	page.Notes = notesOf(w, page.Report)
+	page.LatestSwitch = view.HistoryOf(w).LatestChange()
 	if page.Diff.Unseen != "" && page.You.MayApprove {
 		page.You.MayApprove = false
 		page.You.Why = "You cannot approve what you cannot see. " + page.Diff.Unseen
@@ -128,7 +130,6 @@ func (v *visit) showRelease(w *view.World, refusal, comment string) error {
 	}
 
 	// The page has less room than a terminal. It leaves out the checks and the votes of earlier revisions.
-	page.Next = slices.DeleteFunc(page.Next, func(c view.Command) bool { return !slices.Contains(onlyWithKubectl, c.Verb) })
 	page.Checks = slices.DeleteFunc(slices.Clone(page.Checks), func(c v1alpha2.CheckStatus) bool {
 		return c.Digest != rel.Status.NewestDigest()
 	})
@@ -138,7 +139,6 @@ func (v *visit) showRelease(w *view.World, refusal, comment string) error {
 		for _, workload := range candidate.ResolvedSpec().BlueGreen() {
 			page.Preview = cmp.Or(page.Preview, parsePreviewURL(workload.Template.Annotations[v1alpha2.PreviewURLAnnotation]))
 		}
-		page.PreviewServices = previewServicesOf(candidate)
 	}
 
 	if refusal != "" {
@@ -151,14 +151,22 @@ func (v *visit) showRelease(w *view.World, refusal, comment string) error {
 	return v.renderPage(http.StatusOK, "release", frame{Title: rel.Name, Refresh: refresh, Page: page})
 }
 
-func previewServicesOf(candidate *revision.Revision) (names []string) {
-	routes := candidate.Routes()
-	for _, service := range candidate.Spec.Services {
-		if v1alpha2.BackendOf(routes, service.Name).Strategy == v1alpha2.BlueGreen {
-			names = append(names, service.PreviewServiceName())
+func environmentsOf(colors []view.Color) []view.Color {
+	colors = slices.DeleteFunc(slices.Clone(colors), func(c view.Color) bool { return c.Color == "" || c.IsQueued })
+	slices.SortStableFunc(colors, func(a, b view.Color) int { return cmp.Compare(a.Color, b.Color) })
+	return colors
+}
+
+// notesOf leaves out the reviews that another part of the page describes.
+func notesOf(w *view.World, report view.Report) []string {
+	notes := report.Notes
+	for _, review := range w.Release.Status.BreakGlassReviews {
+		hasForm := slices.ContainsFunc(report.You.Reviews, func(own v1alpha2.PendingReview) bool { return own.ID == review.ID })
+		if hasForm || report.Outcome.Describes(review) {
+			notes = slices.DeleteFunc(notes, func(note string) bool { return note == view.Review(review) })
 		}
 	}
-	return names
+	return notes
 }
 
 // parsePreviewURL returns nil unless the text is an HTTP or HTTPS address with a host.
@@ -173,9 +181,6 @@ func parsePreviewURL(text string) *url.URL {
 	return u
 }
 
-// onlyWithKubectl are the commands for which the page has no button.
-var onlyWithKubectl = []string{"abort", "resume", "doctor"}
-
 // formComment returns the comment on a vote, or the reason for a request.
 func (v *visit) formComment() string { return v.formLine("comment") }
 
@@ -187,11 +192,15 @@ func (v *visit) formLine(name string) string {
 
 // submitForm handles each form of the page.
 func (v *visit) submitForm(ctx context.Context) error {
-	switch v.r.PostFormValue("do") {
+	verb := v.r.PostFormValue("do")
+	if session.IsAction(verb) {
+		return v.sendAction(ctx, verb)
+	}
+	switch verb {
 	case "review": // the button on the page of a problem
 		return v.readAndShowRelease(ctx, "", v.formComment())
-	case "confirm", "rollback", "undo", "retry":
-		return v.sendRequest(ctx)
+	case "confirm":
+		return v.sendReview(ctx)
 	case string(session.VerbBreakGlass):
 		ticket := strings.ReplaceAll(v.formLine("ticket"), ";", ",") // a semicolon would end the ticket
 		return v.voteOnRelease(ctx, &session.Batch{Verb: session.VerbBreakGlass, Comment: ticket + ";" + v.formComment()})
@@ -203,31 +212,18 @@ func (v *visit) submitForm(ctx context.Context) error {
 	return v.voteOnRelease(ctx, batch)
 }
 
-// sendRequest sends a review, a rollback, an undo or a retry. The form names the revision or the use of break-glass that the
-// person has seen, and admission refuses the request if that is no longer the current one.
-func (v *visit) sendRequest(ctx context.Context) error {
+func (v *visit) sendReview(ctx context.Context) error {
 	rel, err := v.session.Release(ctx, v.r.PathValue("name"))
 	if err != nil {
 		return err
 	}
-	seen := v.r.PostFormValue("id")
-	switch v.r.PostFormValue("do") {
-	case "confirm":
-		err = v.session.Review(ctx, rel, v.person.User, seen, v.formLine("verdict"), v.formComment())
-	case "rollback":
-		err = v.session.Request(ctx, rel, v1alpha2.RollbackAnnotation, session.WithReason(seen, v.formComment()))
-	case "retry":
-		err = v.session.Request(ctx, rel, v1alpha2.RetryAnnotation, seen)
-	case "undo":
-		if err := v.session.PrepareReinstatement(ctx, rel); err != nil {
-			return v.readAndShowRelease(ctx, capitalize(session.OneLine(err, "")), "")
-		}
-		err = v.session.Request(ctx, rel, v1alpha2.ReinstateAnnotation, seen)
-	}
+	err = v.session.Review(ctx, rel, v.person.User, v.r.PostFormValue("id"), v.formLine("verdict"), v.formComment())
 	return v.showWriteResult(ctx, rel, err)
 }
 
-func capitalize(text string) string { return strings.ToUpper(text[:1]) + text[1:] }
+func capitalize(text string) string {
+	return strings.ToUpper(text[:min(1, len(text))]) + text[min(1, len(text)):]
+}
 
 // voteOnRelease reads everything again, and votes or uses break-glass only if the person has seen exactly that.
 func (v *visit) voteOnRelease(ctx context.Context, batch *session.Batch) error {

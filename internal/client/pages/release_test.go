@@ -55,10 +55,10 @@ func TestPageShowsStepsAndWorkloads(t *testing.T) {
 		t.Fatal(err)
 	}
 	for page, texts := range map[*httptest.ResponseRecorder][]string{
-		inbox: {"runs step migrate", "not started, not tested"},
+		inbox: {"runs Job migrate", "not started, not tested"},
 		release: {
 			"The candidate is not tested", `"note bad">The content of the digest is in ControllerRevision`,
-			`CronJob invoices</b> <span class="tag good">scheduled`, `"tag warn">NotStarted`,
+			`CronJob invoices</b> <span class="tag end good">scheduled`, `"tag warn">NotStarted`,
 		},
 	} {
 		for _, want := range texts {
@@ -67,7 +67,7 @@ func TestPageShowsStepsAndWorkloads(t *testing.T) {
 			}
 		}
 	}
-	if strings.Contains(release.Body.String(), "Testers") {
+	if strings.Contains(release.Body.String(), "Preview traffic") {
 		t.Error("the page sends testers to a candidate without Pods")
 	}
 }

@@ -7,11 +7,15 @@ import (
 	"fmt"
 	"html/template"
 	"io"
+	"regexp"
 	"strings"
 	"sync"
 	"time"
 
+	"k8s.io/apimachinery/pkg/util/duration"
+
 	"github.com/countersign/countersign/api/v1alpha2"
+	"github.com/countersign/countersign/internal/client/theme"
 	"github.com/countersign/countersign/internal/client/view"
 	"github.com/countersign/countersign/internal/server/memsize"
 	"github.com/countersign/countersign/internal/text/wording"
@@ -36,9 +40,36 @@ var templateFuncs = template.FuncMap{
 	"unchanged": view.Unchanged,
 	"whoActs":   view.WhoActs,
 	"checked":   view.CheckLevel,
+	"words":     words,
+	"sentence":  sentence,
+	"tail":      tail,
+	"iconOf":    func(verb string) string { return iconOfVerb[verb] },
+	"plural":    func(n int32, noun string) string { return wording.Plural(int(n), noun) },
+	"age":       func(t time.Time) string { return duration.HumanDuration(time.Since(t)) },
 	"verified":  func() string { return view.Verified },
 	"ago":       func(t time.Time) string { return wording.Ago(t, time.Now()) },
 	"clock":     func(t time.Time) string { return t.UTC().Format("2 Jan 2006, 15:04 UTC") },
+}
+
+var innerCapital = regexp.MustCompile(`\B[A-Z]`)
+
+// words turns the phase AwaitingApproval into "Awaiting approval".
+func words(phase v1alpha2.Phase) string {
+	return innerCapital.ReplaceAllStringFunc(string(phase), func(letter string) string { return " " + strings.ToLower(letter) })
+}
+
+var beginsWithWord = regexp.MustCompile(`^(version|revision|available|blue|green|adopted)( |$)`)
+
+// sentence capitalizes a text that begins with one of our words. A tag or a username stays as it is.
+func sentence(text string) string { return beginsWithWord.ReplaceAllStringFunc(text, capitalize) }
+
+// tail shortens the name of a Pod to its end, which is where the Pods of a workload differ.
+func tail(name string) string {
+	const length = 22
+	if len(name) <= length {
+		return name
+	}
+	return "…" + name[len(name)-length+1:]
 }
 
 // templates has each page together with the frame, by name.
@@ -46,7 +77,7 @@ var templates = sync.OnceValue(func() map[string]*template.Template {
 	all := map[string]*template.Template{}
 	entries, _ := files.ReadDir("templates") // it is embedded
 	for _, file := range entries {
-		all[strings.TrimSuffix(file.Name(), ".html")] = template.Must(template.New("frame.html").Funcs(templateFuncs).
+		all[strings.TrimSuffix(file.Name(), ".html")] = template.Must(template.New("frame.html").Funcs(theme.Funcs()).Funcs(templateFuncs).
 			ParseFS(files, "templates/frame.html", "templates/shared.html", "templates/"+file.Name()))
 	}
 	return all

@@ -19,10 +19,12 @@ import (
 	"context"
 	"embed"
 	"net/http"
+	"strings"
 	"time"
 
 	"github.com/countersign/countersign/internal/approval/identity"
 	"github.com/countersign/countersign/internal/client/session"
+	"github.com/countersign/countersign/internal/client/theme"
 	"github.com/countersign/countersign/internal/client/view"
 	"k8s.io/apimachinery/pkg/util/validation"
 )
@@ -110,13 +112,20 @@ func (s *Site) Routes() *http.ServeMux {
 		"GET /{namespace}/{name}":  (*visit).serveRelease,
 		"POST /{namespace}/{name}": (*visit).submitForm,
 
-		"GET /{namespace}/{name}/history": (*visit).serveHistory,
+		"GET /{namespace}/{name}/history":         (*visit).serveHistory,
+		"GET /{namespace}/{name}/history/{epoch}": (*visit).serveChanges,
+		"GET /{namespace}/{name}/actions/{verb}":  (*visit).serveAction,
 	}
 	for pattern, page := range routes {
 		mux.Handle(pattern, s.limitedHandler(func(v *visit, ctx context.Context) error { return v.serveSignedIn(ctx, page) }))
 	}
 	for _, name := range []string{"style.css", "live.js"} {
 		mux.HandleFunc("GET /"+name, func(w http.ResponseWriter, r *http.Request) { http.ServeFileFS(w, r, files, "static/"+name) })
+	}
+	for name, content := range map[string]string{"theme.css": theme.CSS, "icon-license.txt": theme.IconLicense} {
+		mux.HandleFunc("GET /"+name, func(w http.ResponseWriter, r *http.Request) {
+			http.ServeContent(w, r, name, time.Time{}, strings.NewReader(content))
+		})
 	}
 	mux.Handle("GET /", s.limitedHandler(func(*visit, context.Context) error { return errNoPage }))
 	return mux

@@ -7,13 +7,18 @@ import (
 	"cmp"
 	"context"
 	"net/http"
+	"net/url"
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"k8s.io/apimachinery/pkg/util/sets"
 
+	"github.com/countersign/countersign/api/v1alpha2"
 	"github.com/countersign/countersign/internal/client/view"
+	"github.com/countersign/countersign/internal/summary"
+	"github.com/countersign/countersign/internal/text/wording"
 )
 
 // rowsInTable is the number of Releases on one page of the table.
@@ -25,9 +30,8 @@ type tablePage struct {
 	// Search and State are what the person chose, or empty.
 	Search string
 	State  view.ListState
-	States []view.ListState
-	// Counts has the number of Releases that each state would show.
-	Counts map[view.ListState]int
+	// Counts begins with all Releases, and has each state that some of them are in.
+	Counts []stateCount
 	// Namespaces are suggestions for the filter.
 	Namespaces []string
 	// Rows are the Releases from First to Last, of Total that match.
@@ -39,8 +43,53 @@ type tablePage struct {
 
 // tableRow has only short texts, because the page sorts the rows of a whole cluster.
 type tableRow struct {
-	Name, Namespace, Link, Versions, WaitingFor string
-	State                                       view.ListState
+	Name, Namespace, Link                 string
+	Active, Candidate, Approvals, Message string
+	Health                                view.Health
+	Phase                                 v1alpha2.Phase
+	Level                                 view.Level
+	State                                 view.ListState
+	Since                                 time.Time
+}
+
+// stateCount is a link that filters the table. An empty State stands for all.
+type stateCount struct {
+	State view.ListState
+	Count int
+	Link  string
+}
+
+func tableRowOf(r row) tableRow {
+	listed := tableRow{
+		Name: r.Name, Namespace: r.Namespace, Link: r.Link, Active: summary.InColumn(r.Version), Approvals: r.Approvals,
+		Health: r.Health, Phase: r.Phase, Level: r.Level(), State: r.State, Since: r.Since,
+	}
+	if r.State != view.RolledBack {
+		listed.Candidate = summary.InColumn(r.Candidate.Version)
+	}
+	if r.Problem != "" {
+		listed.Message = wording.Shorten(r.Problem, 240)
+	} else if r.WaitingFor != "" && r.Phase != v1alpha2.PhasePaused {
+		listed.Message = "Waits for " + r.WaitingFor
+	}
+	return listed
+}
+
+func countStates(rows []tableRow, query url.Values) (counts []stateCount) {
+	query.Del("skip")
+	for _, state := range slices.Concat([]view.ListState{""}, view.ListStates) {
+		query.Set("state", string(state))
+		count := stateCount{State: state, Link: "?" + query.Encode()}
+		for _, r := range rows {
+			if state == "" || r.State == state {
+				count.Count++
+			}
+		}
+		if count.Count > 0 {
+			counts = append(counts, count)
+		}
+	}
+	return counts
 }
 
 // serveAllReleases lists the most urgent Releases first.
@@ -49,8 +98,6 @@ func (v *visit) serveAllReleases(ctx context.Context) (err error) {
 	page := tablePage{
 		Search: strings.ToLower(strings.TrimSpace(query.Get("name"))),
 		State:  view.ListState(query.Get("state")),
-		States: view.ListStates,
-		Counts: map[view.ListState]int{},
 	}
 	if page.Scope, err = v.findScope(ctx); err != nil {
 		return err
@@ -59,6 +106,8 @@ func (v *visit) serveAllReleases(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
+	page.Counts = countStates(rows, v.r.URL.Query())
+	rows = slices.DeleteFunc(rows, func(r tableRow) bool { return page.State != "" && r.State != page.State })
 	slices.SortStableFunc(rows, func(a, b tableRow) int {
 		return cmp.Compare(slices.Index(view.ListStates, a.State), slices.Index(view.ListStates, b.State))
 	})
@@ -81,10 +130,10 @@ func (v *visit) serveAllReleases(ctx context.Context) (err error) {
 	if page.Last < page.Total {
 		page.Next = linkTo(page.Last)
 	}
-	return v.renderPage(http.StatusOK, "releases", frame{Title: "All releases", Page: page})
+	return v.renderPage(http.StatusOK, "releases", frame{Title: "Releases", Page: page})
 }
 
-// findRows returns the Releases that match. It also fills in the counts and the namespaces of the page.
+// findRows returns the Releases whose names match. It also fills in the namespaces of the page.
 func (v *visit) findRows(ctx context.Context, page *tablePage) (rows []tableRow, _ error) {
 	namespaces := sets.New[string]()
 	for rel, err := range page.Scope.listReleases(ctx, nil) {
@@ -92,15 +141,8 @@ func (v *visit) findRows(ctx context.Context, page *tablePage) (rows []tableRow,
 			return nil, err
 		}
 		namespaces.Insert(rel.Namespace)
-		if !strings.Contains(rel.Name, page.Search) {
-			continue
-		}
-		r := v.rowOf(rel)
-		page.Counts[r.State]++
-		if page.State == "" || page.State == r.State {
-			rows = append(rows, tableRow{
-				Name: r.Name, Namespace: r.Namespace, Link: r.Link, State: r.State, Versions: r.Versions(), WaitingFor: r.WaitingFor,
-			})
+		if strings.Contains(rel.Name, page.Search) {
+			rows = append(rows, tableRowOf(v.rowOf(rel)))
 		}
 	}
 	page.Namespaces = sets.List(namespaces)

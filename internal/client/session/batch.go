@@ -217,7 +217,7 @@ func (b *Batch) prepareVote(ctx context.Context, it *Item, w *view.World, you *v
 	if err := checkOpenForVotes(rel, isRejection); err != nil {
 		return err
 	}
-	if err := it.session.ReadCandidateChanges(ctx, w); err != nil && !isRejection {
+	if err := it.session.ReadDiff(ctx, w); err != nil && !isRejection {
 		return err
 	}
 	it.Diff = new(view.DiffOf(w))
@@ -284,7 +284,7 @@ func (b *Batch) prepareBreakGlass(it *Item, w *view.World, user string) {
 
 // AddRollback prepares the rollback of a Release. The request names the active revision, so it cannot end a later one.
 func (b *Batch) AddRollback(s *Session, kubeContext string, rel *v1alpha2.Release, irreversible bool) {
-	it := &Item{Member: view.Member{Context: kubeContext, Namespace: rel.Namespace, Name: rel.Name}}
+	it := &Item{Member: view.Member{Context: kubeContext, Namespace: rel.Namespace, Name: rel.Name}, Release: rel, session: s}
 	b.Items = append(b.Items, it)
 
 	request, err := RollbackOf(rel, irreversible, s.Now())
@@ -301,6 +301,19 @@ func (b *Batch) AddRollback(s *Session, kubeContext string, rel *v1alpha2.Releas
 			return s.Request(ctx, rel, v1alpha2.RollbackAnnotation, WithReason(request, b.Comment))
 		})
 	}
+}
+
+// ReadRollbacks returns the consequences of each rollback that is ready, by the index of its item. It reads them at the same time.
+func (b *Batch) ReadRollbacks(ctx context.Context) []view.Move {
+	moves := make([]view.Move, len(b.Items))
+	var reads sync.WaitGroup
+	for i, it := range b.Items {
+		if it.State == view.StateReady {
+			reads.Go(func() { moves[i] = it.session.ReadMove(ctx, it.Release, view.ToPrevious) })
+		}
+	}
+	reads.Wait()
+	return moves
 }
 
 // Expect leaves out the Release unless it is still as the person saw it.

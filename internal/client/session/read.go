@@ -15,6 +15,7 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/fields"
 	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/util/sets"
@@ -58,14 +59,7 @@ func (s *Session) World(ctx context.Context, name string) (*view.World, error) {
 	if err != nil {
 		return nil, err
 	}
-	w := &view.World{
-		Release:    *rel,
-		PodCounts:  map[v1alpha2.Slot]view.PodCount{},
-		Services:   map[string]*corev1.Service{},
-		Revisions:  map[string]*revision.Stored{},
-		ConfigMaps: revision.ConfigMaps{},
-		Now:        s.Now(),
-	}
+	w := s.newWorld(rel)
 	if err := s.readPodCounts(ctx, w); err != nil {
 		return nil, err
 	}
@@ -84,6 +78,17 @@ func (s *Session) World(ctx context.Context, name string) (*view.World, error) {
 		}
 	}
 	return w, nil
+}
+
+func (s *Session) newWorld(rel *v1alpha2.Release) *view.World {
+	return &view.World{
+		Release:    *rel,
+		PodCounts:  map[v1alpha2.Slot]view.PodCount{},
+		Services:   map[string]*corev1.Service{},
+		Revisions:  map[string]*revision.Stored{},
+		ConfigMaps: revision.ConfigMaps{},
+		Now:        s.Now(),
+	}
 }
 
 // readPodCounts gets each Deployment by its name, because approvers may not list Deployments.
@@ -139,13 +144,71 @@ func (s *Session) Pods(ctx context.Context, selector string) ([]corev1.Pod, erro
 	return pods.Items, s.Explain(err, "list", "pods")
 }
 
+// detailsTimeout limits the reads that only add details, so that they cannot delay a rollback for long.
+const detailsTimeout = 3 * time.Second
+
+// detailLimits covers 1,000 Pods or events.
+var detailLimits = paging.Limits{PageSize: 100, MaxPages: 10}
+
 // ReadPods reads the Pods of a Release. If that fails, the status is still useful, and many approvers may not list Pods.
+//
+//guard:i18
 func (s *Session) ReadPods(ctx context.Context, w *view.World) {
-	var err error
-	w.Pods, err = s.Pods(ctx, v1alpha2.ReleaseLabel+"="+w.Release.Name+",!"+v1alpha2.JobLabel)
-	if err != nil && view.SummaryOf(w).Wrong {
-		w.NoteUnread("The Pods are not shown: " + OneLine(err, ""))
+	ctx, cancel := context.WithTimeout(ctx, detailsTimeout)
+	defer cancel()
+	selector, _ := labels.Parse(v1alpha2.ReleaseLabel + "=" + w.Release.Name + ",!" + v1alpha2.JobLabel) // the name is a label value
+	filter := &client.ListOptions{Namespace: s.Namespace, LabelSelector: selector}
+	size := 0
+	for pod, err := range paging.List[*corev1.Pod](ctx, s.Client, &corev1.PodList{}, detailLimits, filter) {
+		if s.ConfigBytes > 0 && size > s.ConfigBytes {
+			err = paging.ErrIncomplete
+		}
+		if err != nil {
+			s.noteUnreadPods(w, err)
+			return
+		}
+		metadata := metav1.ObjectMeta{Name: pod.Name, Labels: pod.Labels, DeletionTimestamp: pod.DeletionTimestamp}
+		w.Pods = append(w.Pods, corev1.Pod{ObjectMeta: metadata, Status: pod.Status})
+		size += memsize.Of(w.Pods[len(w.Pods)-1])
 	}
+}
+
+func (s *Session) noteUnreadPods(w *view.World, err error) {
+	switch {
+	case !apierrors.IsForbidden(err):
+		w.NoteUnread("Not all Pods are shown: " + OneLine(err, ""))
+	case view.SummaryOf(w).Wrong:
+		w.NoteUnread("The Pods are not shown, because you are not allowed to list them in namespace " + s.Namespace +
+			". Ask an administrator for ClusterRole view there")
+	}
+}
+
+// ReadEvents reads the latest events of a Release, if the user may.
+func (s *Session) ReadEvents(ctx context.Context, w *view.World) {
+	ctx, cancel := context.WithTimeout(ctx, detailsTimeout)
+	defer cancel()
+	selector := fields.OneTermEqualSelector("involvedObject.uid", string(w.Release.UID))
+	filter := &client.ListOptions{Namespace: s.Namespace, FieldSelector: selector}
+	for event, err := range paging.List[*corev1.Event](ctx, s.Client, &corev1.EventList{}, detailLimits, filter) {
+		if err != nil {
+			return
+		}
+		w.AddEvent(event)
+	}
+}
+
+// ReadMove returns the consequences of moving the traffic of a Release. It leaves out what it cannot read in a few seconds, and never
+// fails, because a summary must not block a rollback.
+func (s *Session) ReadMove(ctx context.Context, rel *v1alpha2.Release, destination view.Destination) view.Move {
+	ctx, cancel := context.WithTimeout(ctx, detailsTimeout)
+	defer cancel()
+	w := s.newWorld(rel)
+	if s.readPodCounts(ctx, w) != nil {
+		clear(w.PodCounts)
+	}
+	from, to := destination.Digests(&rel.Status)
+	_ = s.ReadChanges(ctx, w, from, to) // the Move says what is missing
+	return view.MoveOf(w, destination)
 }
 
 // ReadPolicies reads all ApprovalPolicies, if the user may.
@@ -187,11 +250,14 @@ func (s *Session) ReadReader(ctx context.Context, w *view.World) {
 }
 
 // The status can have the digest of a candidate before its ControllerRevision exists. storeWait is how long
-// ReadCandidateChanges waits for it.
+// ReadDiff waits for it.
 const storeWait = 2 * time.Second
 
-// ReadCandidateChanges reads what the candidate changes.
-func (s *Session) ReadCandidateChanges(ctx context.Context, w *view.World) error {
+// ReadDiff reads what view.DiffOf needs.
+func (s *Session) ReadDiff(ctx context.Context, w *view.World) error {
+	if status := &w.Release.Status; status.Candidate == nil && status.Active != nil {
+		return s.ReadChanges(ctx, w, w.Replaced(), status.Active.Digest)
+	}
 	candidate := digest.Rejectable(&w.Release)
 	err := wait.PollUntilContextTimeout(ctx, storeWait/10, storeWait, true, func(context.Context) (bool, error) {
 		notesBefore := len(w.Unread)

@@ -81,6 +81,7 @@ func newRESTMapper() meta.RESTMapper {
 		group.WithKind("Release"),
 		appsv1.SchemeGroupVersion.WithKind("Deployment"),
 		corev1.SchemeGroupVersion.WithKind("Pod"),
+		corev1.SchemeGroupVersion.WithKind("Event"),
 		batchv1.SchemeGroupVersion.WithKind("CronJob"),
 		corev1.SchemeGroupVersion.WithKind("Service"),
 		discoveryv1.SchemeGroupVersion.WithKind("EndpointSlice"),

@@ -190,6 +190,29 @@ func (s *Session) Request(ctx context.Context, rel *v1alpha2.Release, key, value
 	return s.Annotate(ctx, rel, annotations)
 }
 
+// annotationOfVerb has the actions that are annotations without a signature.
+var annotationOfVerb = map[string]string{
+	"rollback":        v1alpha2.RollbackAnnotation,
+	"reinstate":       v1alpha2.ReinstateAnnotation,
+	"end-observation": v1alpha2.EndObservationAnnotation,
+	"abort":           v1alpha2.AbortAnnotation,
+	"retry":           v1alpha2.RetryAnnotation,
+	"restart":         v1alpha2.RestartAnnotation,
+}
+
+// IsAction reports whether Act knows a verb.
+func IsAction(verb string) bool {
+	return annotationOfVerb[verb] != "" || verb == "pause" || verb == "resume"
+}
+
+// Act sends a view.Action with its Verb and Request.
+func (s *Session) Act(ctx context.Context, rel *v1alpha2.Release, verb, request string) error {
+	if key := annotationOfVerb[verb]; key != "" {
+		return s.Request(ctx, rel, key, request)
+	}
+	return s.Patch(ctx, rel, map[string]any{"spec": map[string]any{"paused": verb == "pause"}})
+}
+
 // dryRunKey marks a context whose patches change nothing.
 type dryRunKey struct{}
 

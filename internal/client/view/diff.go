@@ -17,8 +17,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 )
 
-// Diff is the output of kubectl countersign diff: the changes between the active revision and the candidate.
-// All its content comes from the stored revisions of these two digests. The spec can belong to another revision.
+// Diff is the output of kubectl countersign diff: the changes between the active revision and the candidate. Without a candidate, it
+// has the changes that the active revision brought. All its content comes from the stored revisions of these two digests. The spec can belong to another revision.
 type Diff struct {
 	Name      string `json:"name"`
 	Namespace string `json:"namespace"`
@@ -26,6 +26,8 @@ type Diff struct {
 	Active string `json:"serves,omitempty"`
 	// Candidate is the full digest of the candidate.
 	Candidate string `json:"candidate,omitempty"`
+	// Previous is the full digest that the active revision is compared with. It is set only without a candidate.
+	Previous string `json:"previous,omitempty"`
 	// Proposed is true if there is a candidate, even without a digest.
 	Proposed bool     `json:"proposed"`
 	Authors  []string `json:"authors,omitempty"`
@@ -58,11 +60,11 @@ func (p Part) isEmpty() bool { return len(p.Changes)+len(p.Commits)+len(p.Says) 
 //
 //guard:i1
 func DiffOf(w *World) Diff {
-	diff := Diff{Name: w.Release.Name, Namespace: w.Release.Namespace, Active: w.activeDigest()}
 	candidate := w.status().Candidate
 	if candidate == nil {
-		return diff
+		return LatestChangesOf(w)
 	}
+	diff := Diff{Name: w.Release.Name, Namespace: w.Release.Namespace, Active: w.activeDigest()}
 	diff.Candidate = candidate.Digest
 	diff.Proposed = true
 	diff.Authors = candidate.Authors
@@ -81,6 +83,35 @@ func DiffOf(w *World) Diff {
 	notes := withoutEmptyParts(w.candidateNotes())
 	diff.Parts = slices.Concat(warnings, w.candidateProvenance(), changes, notes)
 	return diff
+}
+
+// LatestChangesOf compares the active revision with the one that it replaced. The result has no parts if there is no such revision.
+func LatestChangesOf(w *World) (diff Diff) {
+	if w.Replaced() != "" {
+		diff = ChangesOf(w, w.Replaced(), w.activeDigest())
+		diff.Previous = w.Replaced()
+	}
+	diff.Name = w.Release.Name
+	diff.Namespace = w.Release.Namespace
+	diff.Active = w.activeDigest()
+	history := w.status().History
+	if i := slices.IndexFunc(history, func(e v1alpha2.HistoryEntry) bool { return e.Digest == diff.Active }); i >= 0 {
+		diff.AddSwitch(history[i])
+	}
+	return diff
+}
+
+// AddSwitch adds to the summary who caused a switch, when and why.
+func (d *Diff) AddSwitch(entry v1alpha2.HistoryEntry) {
+	if d.Summary == nil {
+		return
+	}
+	answers := []summary.Answer{
+		{Question: "Reason", Text: formatUnlessEmpty(entry.Cause, "%q")},
+		{Question: "Authors", Text: entry.Authors},
+		{Question: "Switch", Text: formatTime(entry.Time.Time) + ", " + Details(entry)},
+	}
+	d.Summary.Answers = append(d.Summary.Answers, slices.DeleteFunc(answers, func(a summary.Answer) bool { return a.Text == "" })...)
 }
 
 func withoutEmptyParts(parts []Part) []Part {
@@ -223,16 +254,23 @@ const Verified = "Verified: these are exactly the changes that an approval cover
 func (d Diff) Text(style Style) string {
 	p := &page{Style: style}
 	p.printLine(cell{fmt.Sprintf("Release %s in namespace %s", d.Name, d.Namespace), strong})
-	if !d.Proposed {
+	if !d.Proposed && d.Previous == "" {
 		p.printTable([][]cell{newRow("active", cmp.Or(d.Active, "none"))})
-		p.printLine(plainCell("There is no candidate to compare with the active revision."))
+		p.printLine(plainCell("There is neither a candidate nor a previous revision to compare with the active revision."))
 		return p.String()
+	}
+	if !d.Proposed {
+		p.printLine(plainCell("There is no candidate. These are the changes from the previous revision to the active one."))
 	}
 	p.printSummary(d.Summary)
 	p.printRows(d.Summary)
 	p.printChanges(d)
 
 	p.printLine()
+	if !d.Proposed {
+		p.printTable([][]cell{newRow("previous", d.Previous), newRow("active", d.Active)})
+		return p.String()
+	}
 	p.printTable([][]cell{newRow("active", cmp.Or(d.Active, "none")), newRow("candidate", cmp.Or(d.Candidate, "none"))})
 	if d.Unseen == "" {
 		p.printLine(cell{Verified + ".", good})
@@ -267,7 +305,7 @@ func (p *page) printSummary(s *summary.Summary) {
 	p.printHeading(s.Title)
 	p.printWarnings(s.Warnings)
 	if s.LeftOut != "" {
-		p.printMessage("! "+s.LeftOut+". Read every line of the changes before you approve", bad)
+		p.printMessage("! "+s.LeftOut+". Read the full diff before you approve", bad)
 	}
 	printList(p, "", s.Answers, func(a summary.Answer) []cell { return newRow(a.Question, a.Text) })
 }
@@ -307,11 +345,14 @@ func Unchanged(parts []Part) (names []string) {
 }
 
 // ReviewOf returns the changes that a use of break-glass promoted or started.
-func ReviewOf(w *World, r v1alpha2.PendingReview) Diff {
-	diff := Diff{content: w.Revision(r.Digest)}
-	diff.Parts, diff.Unseen = w.Compare(w.Before(r), r.Digest)
+func ReviewOf(w *World, r v1alpha2.PendingReview) Diff { return ChangesOf(w, w.Before(r), r.Digest) }
+
+// ChangesOf compares two stored revisions. from can be empty.
+func ChangesOf(w *World, from, to string) Diff {
+	diff := Diff{content: w.Revision(to)}
+	diff.Parts, diff.Unseen = w.Compare(from, to)
 	if diff.content != nil {
-		before := w.Revision(w.Before(r))
+		before := w.Revision(from)
 		diff.Summary = new(summary.OfContent(before, diff.content, summary.Compare(before, diff.content, w.ConfigMaps)))
 	}
 	return diff

@@ -4,12 +4,10 @@
 package view
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 
 	"github.com/countersign/countersign/api/v1alpha2"
-	"github.com/countersign/countersign/internal/text/wording"
 )
 
 // Environment is the slots of one revision's blue/green workloads. Each revision has its own workloads, and can have none.
@@ -71,40 +69,51 @@ type PodCount struct {
 	Outdated int32 `json:"-"`
 }
 
-// countPods adds the Deployments of an environment that the World has.
-func (c *Color) countPods(environment Environment, counts map[v1alpha2.Slot]PodCount) {
+// Workload is a blue/green Deployment with its Pods.
+type Workload struct {
+	PodCount
+	// Object is the name of the Deployment.
+	Object string `json:"object"`
+	// Pods is empty if the user may not list them.
+	Pods Pods `json:"pods,omitempty"`
+}
+
+// ReadyPods returns, for example, "2/3 Pods ready".
+func (w Workload) ReadyPods() string { return fmt.Sprintf("%d/%d Pods ready", w.Ready, w.Replicas) }
+
+// Level is the weight of the count.
+func (w Workload) Level() Level {
+	switch {
+	case w.Replicas == 0:
+		return plain
+	case w.Ready >= w.Replicas:
+		return good
+	case len(w.Pods) > 0 && w.Pods[0].Level() == bad:
+		return bad
+	}
+	return doubtful
+}
+
+// addWorkloads adds the Deployments of an environment that the World has.
+func (w *World) addWorkloads(c *Color, environment Environment) {
 	var ready, replicas int32
 	for _, slot := range environment {
-		count, found := counts[slot]
+		count, found := w.PodCounts[slot]
 		if !found {
 			continue
 		}
+		pods := w.podsOf(slot)
 		if c.Role == RoleCandidate { // Outdated Pods run an earlier candidate.
 			count.Ready = max(0, count.Ready-count.Outdated)
+			hash := w.status().Candidate.RevisionHash
+			pods = w.podsOf(slot, hash, hash+v1alpha2.FirstPodSuffix)
 		}
 		ready += count.Ready
 		replicas += count.Replicas
-		c.Workloads = append(c.Workloads, count)
+		c.Workloads = append(c.Workloads, Workload{PodCount: count, Object: slot.ObjectName(), Pods: pods})
 	}
 	if len(c.Workloads) > 0 {
 		c.Ready = &ready
 		c.Replicas = &replicas
 	}
-}
-
-// ReadyPods returns, for example, "2/3 Pods ready (api 0/1, web 2/2)". Workloads that lack Pods come first. It is empty without counts.
-func (c Color) ReadyPods() string {
-	if c.Replicas == nil {
-		return ""
-	}
-	text := fmt.Sprintf("%d/%d Pods ready", *c.Ready, *c.Replicas)
-	if len(c.Workloads) < 2 {
-		return text
-	}
-	mostMissingFirst := func(a, b PodCount) int { return cmp.Compare(a.Ready-a.Replicas, b.Ready-b.Replicas) }
-	var counts []string
-	for _, count := range slices.SortedStableFunc(slices.Values(c.Workloads), mostMissingFirst) {
-		counts = append(counts, fmt.Sprintf("%s %d/%d", count.Workload, count.Ready, count.Replicas))
-	}
-	return text + " (" + wording.Few(counts, workloadsShown) + ")"
 }

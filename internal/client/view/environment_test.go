@@ -36,14 +36,15 @@ func TestEachRevisionCountsItsOwnWorkloads(t *testing.T) {
 	status.Active = &v1alpha2.ActiveStatus{RevisionStatus: active}
 	status.Candidate = &v1alpha2.CandidateStatus{Color: v1alpha2.Green, Version: "v2"}
 	contains(t, ReportOf(w).Text(Style{}),
-		"v1 (active): 3/3 Pods ready (web 2/2, admin 1/1)\n", "v2 (candidate): 2/5 Pods ready (api 0/3, web 2/2)\n")
+		"v1 (active, blue)\n  ├─ Deployment web-blue    2/2 Pods ready\n  └─ Deployment admin-blue  1/1 Pods ready\n",
+		"v2 (preview, green)\n  ├─ Deployment web-green  2/2 Pods ready\n  └─ Deployment api-green  0/3 Pods ready\n")
 
 	w.Release.Spec.Workloads = []v1alpha2.WorkloadRef{{Name: "web", Strategy: v1alpha2.InPlace}, {Name: "search", Optional: true}}
-	contains(t, ReportOf(w).Text(Style{}), "v1 (active): 3/3 Pods ready", "v2 (candidate)\n")
+	contains(t, ReportOf(w).Text(Style{}), "admin-blue  1/1 Pods ready\n  v2 (not started)\n")
 	if !w.Unstarted() {
 		t.Error("a candidate without blue/green workloads counts as started")
 	}
 
 	status.Candidate.Sources = []v1alpha2.Source{{ConfigRef: v1alpha2.ConfigRef{Kind: v1alpha2.Deployment, Name: "search"}}}
-	contains(t, ReportOf(w).Text(Style{}), "v2 (candidate): 7/7 Pods ready\n")
+	contains(t, ReportOf(w).Text(Style{}), "v2 (preview, green)\n  └─ Deployment search-green  7/7 Pods ready\n")
 }

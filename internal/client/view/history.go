@@ -21,6 +21,8 @@ type History struct {
 	Namespace string                  `json:"namespace"`
 	Switches  []v1alpha2.HistoryEntry `json:"switches"`
 	Notes     []string                `json:"notes,omitempty"`
+	// stored has the digests of the revisions that the operator keeps.
+	stored []string
 }
 
 // HistoryOf lists the switches that the status of the Release stores.
@@ -30,6 +32,7 @@ func HistoryOf(w *World) History {
 		Namespace: w.Release.Namespace,
 		Switches:  w.status().History,
 		Notes:     slices.Concat(unprocessedSpecNotes(&w.Release), w.Unread, w.reinstateNotes()),
+		stored:    w.status().Digests(),
 	}
 }
 
@@ -56,6 +59,32 @@ func (h History) Text(style Style) string {
 	}
 	p.printNotes(h.Notes)
 	return p.String()
+}
+
+// Changes returns the digests before and after the switch with an epoch. found is false unless that switch has changed the revision.
+func (h History) Changes(epoch int64) (from string, entry v1alpha2.HistoryEntry, found bool) {
+	i := slices.IndexFunc(h.Switches, func(e v1alpha2.HistoryEntry) bool { return e.Epoch == epoch })
+	if i < 0 {
+		return "", entry, false
+	}
+	if i+1 < len(h.Switches) {
+		from = h.Switches[i+1].Digest
+	}
+	return from, h.Switches[i], from != h.Switches[i].Digest
+}
+
+// LatestChange returns the epoch of the last switch that HasChanges, or 0.
+func (h History) LatestChange() int64 {
+	if i := slices.IndexFunc(h.Switches, h.HasChanges); i >= 0 {
+		return h.Switches[i].Epoch
+	}
+	return 0
+}
+
+// HasChanges reports whether a switch has changed the revision, and the cluster still stores that revision.
+func (h History) HasChanges(e v1alpha2.HistoryEntry) bool {
+	_, _, found := h.Changes(e.Epoch)
+	return found && slices.Contains(h.stored, e.Digest)
 }
 
 // IsIncomplete reports whether the status has dropped earlier switches.
@@ -91,7 +120,7 @@ func (h History) nameVersion(e v1alpha2.HistoryEntry) string {
 	sharesTag := func(other v1alpha2.HistoryEntry) bool {
 		return other.Digest != e.Digest && imageref.Parse(other.Image).Tag == tag
 	}
-	if tag != "" && e.RevisionNumber != 0 && slices.ContainsFunc(h.Switches, sharesTag) {
+	if !strings.Contains(name, "revision ") && e.RevisionNumber != 0 && slices.ContainsFunc(h.Switches, sharesTag) {
 		return fmt.Sprintf("%s (revision %d)", name, e.RevisionNumber)
 	}
 	return name

@@ -24,6 +24,8 @@ type Outcome struct {
 	Headline string `json:"headline"`
 	// Detail says what has happened. It can be empty.
 	Detail string `json:"detail,omitempty"`
+	// Cause describes the worst Pod of an unhealthy revision. It is empty if the user may not list Pods.
+	Cause string `json:"cause,omitempty"`
 	// Next says who has to do what. It is empty if nothing is left to do.
 	Next string `json:"next,omitempty"`
 	// Evidence describes the Pods of the revision that was rolled back, until the next promotion.
@@ -35,6 +37,9 @@ type Outcome struct {
 	// Level is good if users get what they should, and bad if they do not.
 	Level Level `json:"-"`
 }
+
+// Describes reports whether the outcome is about a pending review.
+func (o Outcome) Describes(review v1alpha2.PendingReview) bool { return o.review == review.ID }
 
 // OutcomeOf describes the state of a Release. It needs only the Release.
 func OutcomeOf(w *World) Outcome {
@@ -98,7 +103,7 @@ func (w *World) describeTraffic(versions summary.Versions) (outcome Outcome, fou
 	case active == nil:
 		return Outcome{}, false
 	case isUnavailable(status):
-		return Outcome{Headline: versions.Active + " is not available", Detail: reason, Level: bad}, true
+		return Outcome{Headline: "Outage: " + versions.Active + " is not available", Detail: reason, Level: bad}, true
 	case active.FailureTime != nil:
 		return Outcome{Headline: w.usersGet(versions.Active) + ", and it is failing", Detail: reason, Level: bad}, true
 	case isProblem && status.Candidate == nil:
@@ -114,7 +119,7 @@ func isUnavailable(status *v1alpha2.ReleaseStatus) bool {
 
 func (w *World) describeRollback(versions summary.Versions) Outcome {
 	status := w.status()
-	outcome := Outcome{Headline: w.usersGet(versions.Active) + " again", Detail: summary.DescribeRollback(status, w.Now), Level: good}
+	outcome := Outcome{Headline: w.usersGet(versions.Active) + " again", Detail: summary.DescribeRollback(status, w.Now), Level: doubtful}
 	if status.Candidate != nil {
 		outcome.Next = nameAuthors(status.RolledBack.Authors) + " can now find the cause, and deploy a fixed version"
 	}
@@ -184,7 +189,7 @@ func (w *World) describeProgress(versions summary.Versions) Outcome {
 // describeActiveRevision describes a Release whose newest revision is active.
 func (w *World) describeActiveRevision(versions summary.Versions) Outcome {
 	status := w.status()
-	outcome := Outcome{Headline: w.usersGet(versions.Active), Level: good}
+	outcome := Outcome{Headline: w.usersGet(versions.Active), Level: w.health().Level()}
 	active := status.Active
 	if active == nil {
 		return Outcome{Headline: outcome.Headline, Next: formatUnlessEmpty(status.WaitingFor, "Waiting for: %s")}
@@ -215,6 +220,7 @@ func (w *World) describeActiveRevision(versions summary.Versions) Outcome {
 
 func (p *page) printOutcome(o Outcome) {
 	p.printLine(cell{strings.Join(nonEmpty(o.Headline, o.Detail), ". "), o.Level})
+	p.printUnlessEmpty(o.Cause, "Cause: %s")
 	for _, sentence := range o.Evidence {
 		p.printMessage(sentence, plain)
 	}

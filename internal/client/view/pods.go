@@ -10,7 +10,9 @@ import (
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/labels"
 
+	"github.com/countersign/countersign/api/v1alpha2"
 	"github.com/countersign/countersign/internal/text/wording"
 )
 
@@ -20,22 +22,38 @@ type Pod struct {
 	// State is Ready, or else a reason such as CrashLoopBackOff.
 	State    string `json:"state"`
 	Restarts int32  `json:"restarts"`
+	// Cause says why the Pod cannot run, or is empty.
+	Cause string `json:"cause,omitempty"`
 }
 
-const podIsReady = "Ready"
+// Pods begins with those that have problems.
+type Pods []Pod
 
-// podsWith returns the Pods that have a label. Those with problems come first.
-func (w *World) podsWith(label string, values ...string) (pods []Pod) {
+const (
+	podIsReady       = "Ready"
+	podIsNotReady    = "NotReady"
+	podIsTerminating = "Terminating"
+)
+
+// podsOf returns the Pods of a slot. With revisions, it returns only the Pods that have one of these values of RevisionLabel.
+func (w *World) podsOf(slot v1alpha2.Slot, revisions ...string) (pods Pods) {
+	selector := labels.SelectorFromSet(slot.Labels(w.Release.Name))
 	for i := range w.Pods {
-		if slices.Contains(values, w.Pods[i].Labels[label]) {
-			pods = append(pods, describePod(&w.Pods[i]))
+		pod := &w.Pods[i]
+		hasRevision := len(revisions) == 0 || slices.Contains(revisions, pod.Labels[v1alpha2.RevisionLabel])
+		if hasRevision && selector.Matches(labels.Set(pod.Labels)) {
+			pods = append(pods, describePod(pod))
 		}
 	}
-	rank := map[string]int{podIsReady: 1, "Terminating": 2}
-	slices.SortFunc(pods, func(a, b Pod) int {
-		return cmp.Or(cmp.Compare(rank[a.State], rank[b.State]), cmp.Compare(b.Restarts, a.Restarts), strings.Compare(a.Name, b.Name))
-	})
+	pods.sort()
 	return pods
+}
+
+func (pods Pods) sort() {
+	rank := map[Level]int{bad: 0, doubtful: 1, good: 2, plain: 3}
+	slices.SortFunc(pods, func(a, b Pod) int {
+		return cmp.Or(cmp.Compare(rank[a.Level()], rank[b.Level()]), cmp.Compare(b.Restarts, a.Restarts), strings.Compare(a.Name, b.Name))
+	})
 }
 
 func describePod(pod *corev1.Pod) Pod {
@@ -51,45 +69,98 @@ func describePod(pod *corev1.Pod) Pod {
 	isReady := func(c corev1.PodCondition) bool { return c.Type == corev1.PodReady && c.Status == corev1.ConditionTrue }
 	switch {
 	case pod.DeletionTimestamp != nil:
-		described.State = "Terminating"
+		described.State = podIsTerminating
 	case slices.ContainsFunc(pod.Status.Conditions, isReady):
 		described.State = podIsReady
 	case pod.Status.Phase == corev1.PodRunning:
-		described.State = cmp.Or(described.State, "NotReady")
+		described.State = cmp.Or(described.State, podIsNotReady)
 	default:
 		described.State = cmp.Or(described.State, string(pod.Status.Phase))
+	}
+	if described.State != podIsReady {
+		described.Cause = wording.Shorten(wording.OneLine(describeFault(pod)), 240)
 	}
 	return described
 }
 
-// podsShown is how many Pods of one version fit on the screen.
-const podsShown = 3
-
-func (p *page) printPods(pods []Pod) {
-	shown := pods
-	if !p.Wide && len(pods) > podsShown {
-		shown = pods[:podsShown-1]
+// First returns the Pods that a short list shows.
+func (pods Pods) First() Pods {
+	if len(pods) > podsShown {
+		return pods[:podsShown-1]
 	}
-	printList(p, "", shown, func(pod Pod) []cell {
-		state := cell{pod.State, doubtful}
-		if pod.State == podIsReady {
-			state.level = plain
-		}
-		return newRow("", pod.Name, state, countRestarts(pod))
-	})
-	if others := pods[len(shown):]; len(others) > 0 {
-		p.printMessage(fmt.Sprintf("  and %d more Pods, with %s", len(others), countRestarts(others...)), plain)
-	}
+	return pods
 }
 
-// countRestarts returns, for example, "3 restarts". It is empty without Pods.
-func countRestarts(pods ...Pod) string {
-	if len(pods) == 0 {
-		return ""
-	}
+// Others returns the Pods that First leaves out.
+func (pods Pods) Others() Pods { return pods[len(pods.First()):] }
+
+// Restarts returns, for example, "3 restarts".
+func (pods Pods) Restarts() string {
 	sum := 0
 	for _, pod := range pods {
 		sum += int(pod.Restarts)
 	}
 	return wording.Plural(sum, "restart")
+}
+
+// Level is the weight of the state.
+func (p Pod) Level() Level {
+	switch {
+	case p.State == podIsReady:
+		return good
+	case p.State == podIsTerminating:
+		return plain
+	case p.Cause != "":
+		return bad
+	}
+	return doubtful
+}
+
+// describeFault says why a Pod cannot run. It is empty for a Pod that only starts, or whose readiness probe fails.
+func describeFault(pod *corev1.Pod) string {
+	for _, container := range slices.Concat(pod.Status.InitContainerStatuses, pod.Status.ContainerStatuses) {
+		ended := container.State.Terminated
+		waiting := container.State.Waiting
+		if waiting != nil {
+			ended = container.LastTerminationState.Terminated
+		}
+		switch {
+		case ended != nil && ended.ExitCode != 0:
+			return fmt.Sprintf("container %s exited with code %d%s", container.Name, ended.ExitCode,
+				formatUnlessEmpty(cmp.Or(strings.TrimSpace(ended.Message), ended.Reason), ": %s"))
+		case waiting != nil && waiting.Message != "":
+			return fmt.Sprintf("container %s cannot start: %s", container.Name, waiting.Message)
+		}
+	}
+	for _, condition := range pod.Status.Conditions {
+		if condition.Type == corev1.PodScheduled && condition.Status == corev1.ConditionFalse {
+			return "it cannot be scheduled: " + condition.Message
+		}
+	}
+	return ""
+}
+
+// causeOfFault describes the worst Pod of the active revision. It is empty if all Pods that the World has are ready.
+func (r Report) causeOfFault() string {
+	var pods Pods
+	if len(r.Colors) > 0 && r.Colors[0].Role == RoleActive {
+		for _, workload := range r.Colors[0].Workloads {
+			pods = append(pods, workload.Pods...)
+		}
+	}
+	for _, workload := range r.InPlaceWorkloads {
+		if workload.Kind != v1alpha2.CronJobKind {
+			pods = append(pods, workload.Pods...)
+		}
+	}
+	pods.sort()
+	switch {
+	case len(pods) == 0 || pods[0].State == podIsReady || pods[0].State == podIsTerminating:
+		return ""
+	case pods[0].Cause != "":
+		return "Pod " + pods[0].Name + ": " + pods[0].Cause
+	case pods[0].State == podIsNotReady:
+		return "Pod " + pods[0].Name + " runs, but does not pass its readiness probe"
+	}
+	return "Pod " + pods[0].Name + " is in state " + pods[0].State
 }

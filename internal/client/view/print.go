@@ -27,6 +27,7 @@ func (r Report) Text(style Style) string {
 		state.text = string(RolledBack)
 	}
 	p.printLine(cell{fmt.Sprintf("Release %s in namespace %s:", r.Name, r.Namespace), strong}, state)
+	p.printLine(plainCell("Health:"), cell{string(r.Health), r.Health.Level()})
 	p.printOutcome(r.Outcome)
 	if r.otherProblem != "" {
 		p.printLine(cell{"Problem: " + r.otherProblem, bad})
@@ -35,7 +36,7 @@ func (r Report) Text(style Style) string {
 	p.printUnlessEmpty(r.URL, "In the browser: %s")
 	p.printLine()
 
-	p.printVersions(r)
+	p.printEnvironments(r)
 	p.printBlockers(r)
 	if hasDetails {
 		p.printDetails(r)
@@ -46,48 +47,6 @@ func (r Report) Text(style Style) string {
 	printList(p, "Next steps", next, func(c Command) []cell { return newRow("To "+c.For+":", c.Line) })
 	p.printNotes(r.Notes)
 	return p.String()
-}
-
-// printVersions prints each version with its Pods, and then the in-place workloads.
-func (p *page) printVersions(r Report) {
-	if len(r.Colors) == 0 {
-		p.printMessage("No version is active, and there is no candidate yet.", plain)
-	}
-	for _, c := range r.Colors {
-		role := c.Role
-		isRolledBack := c.Role == RoleCandidate && r.Candidate.Halted == v1alpha2.ReasonRolledBack
-		switch {
-		case !p.Wide && (c.Role == RoleIdle || isRolledBack): // Pods without users must not look like an outage.
-			continue
-		case c.Role == RolePrevious:
-			role = "kept for a rollback"
-		}
-		facts := strings.Join(nonEmpty(describePods(c), formatUnlessEmpty(wording.Few(c.Authors, 3), "by %s")), ", ")
-		p.printLine(cell{"  " + cmp.Or(c.Name, "-"), strong}, plainCell("(%s)%s", role, formatUnlessEmpty(facts, ": %s")))
-		if p.Wide {
-			number := formatUnlessEmpty(c.RevisionNumber, "revision %d")
-			p.printMessage("  "+strings.Join(nonEmpty(string(c.Color), number, c.Digest, c.About), ", "), plain)
-		}
-		p.printPods(c.Pods)
-	}
-	p.printInPlace(r.InPlaceWorkloads)
-	p.printUnlessEmpty(r.Observation, "  %s.")
-}
-
-// workloadsShown is how many workloads fit on the screen. Of more, the plugin counts those that run well.
-const workloadsShown = 4
-
-func (p *page) printInPlace(all []InPlaceState) {
-	shown := all
-	if !p.Wide && len(all) > workloadsShown {
-		shown = slices.DeleteFunc(slices.Clone(all), func(s InPlaceState) bool {
-			return s.Healthy && !slices.ContainsFunc(s.Pods, func(pod Pod) bool { return pod.Restarts > 0 })
-		})
-	}
-	printList(p, "", shown, func(s InPlaceState) []cell {
-		return newRow(s.Kind, s.Name, s.Object, cell{s.State, s.Level()}, strings.Join(nonEmpty(countRestarts(s.Pods...), s.Message), ", "))
-	})
-	p.printUnlessEmpty(formatUnlessEmpty(len(all)-len(shown), "%d"), "  Further in-place workloads, all healthy: %s")
 }
 
 // printResults prints the checks, steps and votes that the lines above have not described. The outcome says why a candidate is halted.
@@ -155,17 +114,17 @@ func (p *page) printDetails(r Report) {
 	}
 }
 
-// Level is the weight of the phase.
+// Level is the weight of the phase. Only an outage is bad, so that a stuck candidate does not look like one.
 func (s Summary) Level() Level {
 	switch {
-	case s.State == RolledBack:
-		return doubtful
-	case s.Wrong:
+	case s.Phase == v1alpha2.PhaseUnavailable:
 		return bad
-	case s.WaitingFor != "":
+	case s.Wrong || s.Phase.IsHalted() || s.Phase == v1alpha2.PhaseRollingBack:
 		return doubtful
+	case s.Phase == v1alpha2.PhaseStable || s.Phase == v1alpha2.PhasePaused:
+		return plain
 	}
-	return good
+	return informative
 }
 
 // Versions names the active version and that of the candidate, such as "1.4 → 1.5".
@@ -212,10 +171,6 @@ func (p *page) printChecks(checks []v1alpha2.CheckStatus, now time.Time) {
 		state := cell{string(c.State), CheckLevel(c)}
 		return newRow(state, wording.Ago(c.Time.Time, now), c.Name, stages[c.Stage], p.Digest(c.Digest), c.Message)
 	})
-}
-
-func describePods(c Color) string {
-	return strings.Join(nonEmpty(c.ReadyPods(), formatUnlessEmpty(strings.Join(c.Services, ", "), "behind Service %s")), ", ")
 }
 
 func (p *page) printVotes(votes []Vote, approvals string) {

@@ -17,26 +17,35 @@ type ListState string
 
 // Values of ListState.
 const (
+	Outage           ListState = "Unavailable"
+	Unhealthy        ListState = "Degraded"
 	NeedsAttention   ListState = "Needs attention"
 	RolledBack       ListState = "Rolled back"
-	WaitsForApproval ListState = "Waits for approval"
+	WaitsForApproval ListState = "Awaiting approval"
 	InProgress       ListState = "In progress"
 	Paused           ListState = "Paused"
 	Stable           ListState = "Stable"
 )
 
 // ListStates begins with the most urgent state.
-var ListStates = []ListState{NeedsAttention, RolledBack, WaitsForApproval, InProgress, Paused, Stable}
+var ListStates = []ListState{Outage, Unhealthy, NeedsAttention, RolledBack, WaitsForApproval, InProgress, Paused, Stable}
 
 // Level is the weight of the state.
 func (s ListState) Level() Level {
-	return map[ListState]Level{NeedsAttention: bad, RolledBack: doubtful, WaitsForApproval: doubtful, Stable: good}[s]
+	return map[ListState]Level{
+		Outage: bad, Unhealthy: doubtful, NeedsAttention: doubtful, RolledBack: doubtful,
+		WaitsForApproval: informative, InProgress: informative, Stable: good,
+	}[s]
 }
 
 func (w *World) listState() ListState {
 	status := w.status()
 	_, isProblem := mainReason(&w.Release)
 	switch {
+	case w.health() == Unavailable:
+		return Outage
+	case w.health() == Degraded:
+		return Unhealthy
 	case w.IsRolledBack() && !w.hasFault() && len(status.BreakGlassReviews) == 0:
 		return RolledBack
 	case isProblem || len(status.BreakGlassReviews) > 0:
@@ -80,12 +89,12 @@ const (
 	stageStart       = "Start"
 	stageChecks      = "Checks"
 	stageApproval    = "Approval"
-	stageSteps       = "Steps"
+	stageSteps       = "Jobs"
 	stagePromotion   = "Promotion"
 	stageObservation = "Observation"
 )
 
-// ProgressOf needs only the Release. The result has no stages if the operator has seen no version yet.
+// ProgressOf needs only the Release. The result has no stages unless a version is on its way, because check marks look like health.
 func ProgressOf(w *World) Progress {
 	status := w.status()
 	versions := summary.VersionsOf(status)
@@ -99,7 +108,7 @@ func ProgressOf(w *World) Progress {
 	case status.Active.CompletionTime == nil || status.Active.Failed != "":
 		return w.progressUpTo(versions.Active, stageObservation, status.Active.Failed != "")
 	}
-	return w.progressUpTo(versions.Active, "", false)
+	return Progress{}
 }
 
 // stageOfReason has the stages of blockers. The operator lists blockers in the order in which they end.
@@ -137,7 +146,7 @@ func (w *World) stageOfCandidate() string {
 	return stageStart
 }
 
-// progressUpTo marks the stages before the current one as done. Without a current stage, all are done.
+// progressUpTo marks the stages before the current one as done.
 func (w *World) progressUpTo(version, current string, isStopped bool) Progress {
 	names := []string{"Apply", stageStart, stageChecks, stageApproval, stageSteps, stagePromotion, stageObservation}
 	isApproved := meta.IsStatusConditionTrue(w.status().Conditions, v1alpha2.ConditionApproved)
@@ -155,7 +164,7 @@ func (w *World) progressUpTo(version, current string, isStopped bool) Progress {
 	for i, name := range names {
 		stage := Stage{Name: name, State: "current"}
 		switch {
-		case position < 0 || i < position:
+		case i < position:
 			stage.State = "done"
 		case i > position:
 			stage.State = "ahead"

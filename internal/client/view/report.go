@@ -29,6 +29,8 @@ const (
 	RoleIdle      = "idle"
 )
 
+var labelOfRole = map[string]string{RoleActive: "Active", RoleCandidate: "Preview", RolePrevious: "Previous", RoleIdle: "Idle"}
+
 // Report is the state of a Release, and what people can do next. The commands status and explain print it, and the
 // web page of a Release renders it. They differ only in how much of the World they read.
 type Report struct {
@@ -83,7 +85,12 @@ type Summary struct {
 	Approvals  string         `json:"approvals,omitempty"`
 	// Version is what people call the active revision, such as 1.4. It is empty if there is none.
 	Version string `json:"version,omitempty"`
-	// State is what a list shows instead of the phase.
+	Health  Health `json:"health"`
+	// Problem says what is wrong, or is empty.
+	Problem string `json:"-"`
+	// Since is when the newest revision was applied or promoted. It is the Release's creation if there is none.
+	Since time.Time `json:"-"`
+	// State is the group of the Release in a list.
 	State ListState `json:"state"`
 	// Wrong is true if people have to fix a problem.
 	Wrong     bool      `json:"wrong,omitempty"`
@@ -112,22 +119,27 @@ type Candidate struct {
 // Color is a color and its revision.
 type Color struct {
 	// Color is empty for a revision without blue/green workloads.
-	Color          v1alpha2.Color `json:"color,omitempty"`
-	Role           string         `json:"role"`
-	Digest         string         `json:"digest,omitempty"`
-	RevisionNumber int64          `json:"revisionNumber,omitempty"`
-	Version        string         `json:"version,omitempty"`
-	Authors        []string       `json:"authors,omitempty"`
+	Color v1alpha2.Color `json:"color,omitempty"`
+	Role  string         `json:"role"`
+	// Label is the role as people read it, such as Preview or Rolled back.
+	Label string `json:"-"`
+	// IsUnused is true for an environment that is idle, or that only has what a rollback has left.
+	IsUnused bool `json:"-"`
+	// IsQueued is true for a candidate whose color still runs the previous revision.
+	IsQueued       bool     `json:"-"`
+	Digest         string   `json:"digest,omitempty"`
+	RevisionNumber int64    `json:"revisionNumber,omitempty"`
+	Version        string   `json:"version,omitempty"`
+	Authors        []string `json:"authors,omitempty"`
 	// Ready and Replicas count the Pods of all Workloads. They are nil if the plugin can read no Deployment.
 	Ready     *int32     `json:"ready,omitempty"`
 	Replicas  *int32     `json:"replicas,omitempty"`
-	Workloads []PodCount `json:"workloads,omitempty"`
-	// Services whose selectors select this color.
-	Services []string `json:"services,omitempty"`
+	Workloads []Workload `json:"workloads,omitempty"`
+	// Services and PreviewServices select this color.
+	Services        []string `json:"services,omitempty"`
+	PreviewServices []string `json:"previewServices,omitempty"`
 	// Name is what messages call the revision.
 	Name string `json:"name,omitempty"`
-	// Pods is empty if the plugin has not read them.
-	Pods []Pod `json:"pods,omitempty"`
 	// About has the epoch and the times of the revision.
 	About string `json:"about,omitempty"`
 }
@@ -181,13 +193,16 @@ func ReportOf(w *World) Report {
 	}
 	r.versions = w.namesByDigest(r.Colors)
 	r.InPlaceWorkloads = w.inPlaceStates()
+	if r.Health.IsBad() {
+		r.Outcome.Cause = r.causeOfFault()
+	}
 	r.Preconditions = status.Preconditions
 	r.Blockers = status.Blockers
 	if active := status.Active; active != nil && active.CompletionTime != nil && len(active.PostPromotion) > 0 {
 		r.Observed = formatTime(active.CompletionTime.Time)
 	}
 	for _, review := range status.BreakGlassReviews {
-		if w.Person != nil || r.Outcome.review != review.ID {
+		if w.Person != nil || !r.Outcome.Describes(review) {
 			r.Notes = append(r.Notes, Review(review))
 		}
 	}
@@ -302,13 +317,25 @@ func SummaryOf(w *World) Summary {
 		WaitingFor: status.WaitingFor,
 		Approvals:  status.Approvals,
 	}
-	_, listed.Wrong = mainReason(&w.Release)
+	reason, isProblem := mainReason(&w.Release)
+	listed.Wrong = isProblem
+	if isProblem {
+		listed.Problem = reason
+	}
+	listed.Health = w.health()
 	listed.State = w.listState()
+	listed.Since = w.Release.CreationTimestamp.Time
+	if status.Active != nil {
+		listed.Since = status.Active.StartTime.Time
+	}
 	candidate := status.Candidate
 	if candidate == nil {
 		return listed
 	}
 
+	if !w.IsRolledBack() {
+		listed.Since = candidate.StartTime.Time
+	}
 	listed.Candidate = Candidate{
 		Digest:    candidate.Digest,
 		Halted:    ptr.Deref(candidate.Halted, v1alpha2.HaltedStatus{}).Reason,
@@ -394,7 +421,7 @@ func (w *World) describeColors() (all []Color) {
 	status := w.status()
 	if serving := status.Adopted.WithPods(); len(serving) > 0 && status.Active == nil {
 		name := "Deployment " + strings.Join(slices.Sorted(maps.Keys(serving)), ", ")
-		all = append(all, Color{Color: v1alpha2.Adopted, Role: RoleActive, Name: name, About: "adopted " + name})
+		all = append(all, Color{Color: v1alpha2.Adopted, Role: RoleActive, Label: "Active", Name: name, About: "adopted " + name})
 	}
 	if status.Active != nil {
 		all = append(all, w.describeActive())
@@ -451,7 +478,6 @@ func (w *World) describeCandidate() Color {
 	candidate := status.Candidate
 	color := w.describeColor(RoleCandidate, CandidateEnvironment(&w.Release))
 	color.Name = summary.VersionsOf(status).Candidate
-	color.Pods = w.podsWith(v1alpha2.RevisionLabel, candidate.RevisionHash, candidate.RevisionHash+v1alpha2.FirstPodSuffix)
 	color.Digest = candidate.Digest
 	color.RevisionNumber = candidate.RevisionNumber
 	color.Version = candidate.Version
@@ -465,28 +491,40 @@ func (w *World) describeCandidate() Color {
 		color.About += ", starts when " + cmp.Or(string(color.Color), "the previous revision") + " is no longer needed for a rollback"
 	}
 
+	switch {
+	case w.IsRolledBack():
+		color.Label = "Rolled back"
+		color.IsUnused = true
+	case candidate.Halted != nil:
+		color.Label = string(candidate.Halted.Phase())
+	case colorRunsPrevious || w.Unstarted():
+		color.Label = "Not started"
+	}
 	if colorRunsPrevious {
+		color.IsQueued = true
 		color.Ready = nil
 		color.Replicas = nil
 		color.Workloads = nil
 		color.Services = nil
-		color.Pods = nil
+		color.PreviewServices = nil
 	}
 	return color
 }
 
 // describeColor returns a Color with its Pods and Services. The caller adds the revision.
 func (w *World) describeColor(role string, environment Environment) Color {
-	described := Color{Role: role}
+	described := Color{Role: role, Label: labelOfRole[role], IsUnused: role == RoleIdle}
 	if len(environment) == 0 {
 		return described
 	}
 	described.Color = environment[0].Color
-	described.Pods = w.podsWith(v1alpha2.ColorLabel, string(described.Color))
-	described.countPods(environment, w.PodCounts)
-	for _, name := range w.ServiceNames() {
-		if w.serviceSelects(name, described.Color) {
-			described.Services = append(described.Services, name)
+	w.addWorkloads(&described, environment)
+	for _, ref := range w.serviceRefs() {
+		if w.serviceSelects(ref.Name, described.Color) {
+			described.Services = append(described.Services, ref.Name)
+		}
+		if w.serviceSelects(ref.PreviewServiceName(), described.Color) {
+			described.PreviewServices = append(described.PreviewServices, ref.PreviewServiceName())
 		}
 	}
 	return described

@@ -108,7 +108,7 @@ type InPlaceState struct {
 	// State says in a few words how the workload runs.
 	State string `json:"state"`
 	// Pods is empty if the plugin has not read them.
-	Pods []Pod `json:"pods,omitempty"`
+	Pods Pods `json:"pods,omitempty"`
 	// Healthy is true if the workload is up to date, and has no problem.
 	Healthy bool `json:"healthy"`
 }
@@ -132,11 +132,12 @@ func (w *World) inPlaceStates() (all []InPlaceState) {
 		if !workload.UpToDate {
 			state += ", not updated yet"
 		}
+		slot := v1alpha2.Slot{Kind: workload.Kind, Workload: workload.Name}
 		all = append(all, InPlaceState{
 			InPlaceStatus: workload,
-			Object:        v1alpha2.Slot{Kind: workload.Kind, Workload: workload.Name}.ObjectName(),
+			Object:        slot.ObjectName(),
 			State:         state,
-			Pods:          w.podsWith(v1alpha2.InPlaceLabelOf(workload.Kind), workload.Name),
+			Pods:          w.podsOf(slot),
 			Healthy:       workload.UpToDate && workload.Message == "" && workload.AvailableReplicas >= workload.Replicas,
 		})
 	}

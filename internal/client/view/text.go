@@ -32,9 +32,11 @@ const (
 	good     Level = "good"
 	doubtful Level = "warn"
 	bad      Level = "bad"
+	// informative is for normal progress.
+	informative Level = "info"
 )
 
-var escapeOfLevel = map[Level]string{strong: "\x1b[1m", good: "\x1b[32m", bad: "\x1b[31m", doubtful: "\x1b[33m"}
+var escapeOfLevel = map[Level]string{strong: "\x1b[1m", good: "\x1b[32m", bad: "\x1b[31m", doubtful: "\x1b[33m", informative: "\x1b[36m"}
 
 const resetEscape = "\x1b[0m"
 

@@ -293,16 +293,21 @@ type DiffInContext struct {
 func (all Diffs) Text(style Style) string {
 	var members []Member
 	var withoutCandidate []string
+	p := &page{Style: style}
 	for _, d := range all.Releases {
 		member := Member{Context: d.Context, Namespace: d.Namespace, Name: d.Name, Digest: d.Candidate, Active: d.Active}
 		if d.Proposed {
 			member.Diff = &d.Diff
 		} else {
 			withoutCandidate = append(withoutCandidate, member.Label())
+			if d.Previous != "" {
+				p.printHeading("== " + member.Label() + ", from the previous revision to the active one")
+				p.printSummary(d.Summary)
+				p.printRows(d.Summary)
+			}
 		}
 		members = append(members, member)
 	}
-	p := &page{Style: style}
 	p.printUnlessEmpty(strings.Join(withoutCandidate, ", "), "Without a candidate: %s")
 	return TogetherOf(members).Text(style) + p.String()
 }

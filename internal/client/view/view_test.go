@@ -61,9 +61,9 @@ func TestPrintable(t *testing.T) {
 
 func TestColor(t *testing.T) {
 	page := func(s Style) string {
-		return Report{Summary: Summary{Name: "shop", Phase: v1alpha2.PhaseStable}}.Text(s)
+		return Report{Summary: Summary{Name: "shop", Health: Healthy}}.Text(s)
 	}
-	if strings.Contains(page(Style{}), "\x1b") || !strings.Contains(page(Style{Color: true}), "\x1b[32mStable\x1b[0m") {
+	if strings.Contains(page(Style{}), "\x1b") || !strings.Contains(page(Style{Color: true}), "\x1b[32mHealthy\x1b[0m") {
 		t.Error("colors do not follow the style")
 	}
 }

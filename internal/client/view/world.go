@@ -26,8 +26,10 @@ type World struct {
 	Policies []v1alpha2.ApprovalPolicy
 	// PodCounts has those of SlotsToCount that exist.
 	PodCounts map[v1alpha2.Slot]PodCount
-	// Pods are those of all workloads. Only the command status reads them.
+	// Pods are those of all workloads. Only the command status and the Release's page read them.
 	Pods []corev1.Pod
+	// Events are the latest events of the Release, newest first.
+	Events []Event
 	// Revisions are the stored revisions by their digest. The reader computes the digest from the content, so a
 	// ControllerRevision with other content counts as missing.
 	Revisions map[string]*revision.Stored
@@ -89,19 +91,21 @@ func (w *World) candidateSpec() resolved.Spec {
 	return resolved.From(&w.Release, resolved.Objects{})
 }
 
-// ServiceNames returns the Services of the spec and of the active revision, with their preview Services. The two differ if the
-// candidate adds or removes a Service.
-func (w *World) ServiceNames() (names []string) {
-	refs := w.Release.Spec.Services
-	if active := w.status().Active; active != nil {
-		refs = slices.Concat(refs, active.ServiceRefs())
-	}
-	for _, ref := range refs {
-		for _, name := range []string{ref.Name, ref.PreviewServiceName()} {
-			if !slices.Contains(names, name) {
-				names = append(names, name)
-			}
+// serviceRefs returns the Services of the spec and of the active revision. The two differ if the candidate adds or removes a Service.
+func (w *World) serviceRefs() []v1alpha2.ServiceRef {
+	refs := slices.Clone(w.Release.Spec.Services)
+	for _, ref := range cmp.Or(w.status().Active, &v1alpha2.ActiveStatus{}).ServiceRefs() {
+		if !v1alpha2.HasService(refs, ref.Name) {
+			refs = append(refs, ref)
 		}
+	}
+	return refs
+}
+
+// ServiceNames returns the Services that a report shows, with their preview Services.
+func (w *World) ServiceNames() (names []string) {
+	for _, ref := range w.serviceRefs() {
+		names = append(names, ref.Name, ref.PreviewServiceName())
 	}
 	return names
 }
@@ -109,6 +113,12 @@ func (w *World) ServiceNames() (names []string) {
 // activeDigest returns the digest of the active revision, or an empty string.
 func (w *World) activeDigest() string {
 	return cmp.Or(w.status().Active, &v1alpha2.ActiveStatus{}).Digest
+}
+
+// Replaced returns the digest that served before the active revision, or an empty string if it is no longer stored.
+func (w *World) Replaced() string {
+	status := w.status()
+	return cmp.Or(status.RollbackTarget(), cmp.Or(status.RolledBack, &v1alpha2.RolledBackStatus{}).Digest)
 }
 
 // Before returns the digest that was active before a use of break-glass, or an empty string.

@@ -132,8 +132,8 @@ func (r *report) fillSummary() {
 	status.URL = r.in.URL
 	status.OperatorVersion = r.in.OperatorVersion
 	versions := summary.VersionsOf(status)
-	status.ActiveVersion = versions.Active
-	status.CandidateVersion = versions.Candidate
+	status.ActiveVersion = summary.InColumn(versions.Active)
+	status.CandidateVersion = summary.InColumn(versions.Candidate)
 	status.Checks = slices.Concat(r.candidate.Checks, r.serving.Checks)
 
 	// The scale subresource reads these two fields.

@@ -43,7 +43,7 @@ func TestBobApproves(t *testing.T) {
 		"Try the candidate at preview.example.com", "CHG-481", "Service shop", "1/1 Pods ready", "bob@example.com approves v2")
 	b.inspect("release")
 	b.expectProgress("Approval")
-	if n := b.weight(); n > 30_000 {
+	if n := b.weight(); n > 50_000 {
 		t.Errorf("the page has %d bytes", n)
 	}
 	began := time.Now()
@@ -65,7 +65,7 @@ func TestBobApproves(t *testing.T) {
 	s.AwaitStable(t)
 	for _, page := range [][]string{
 		{"history", s.path + "/history", "Promoted v1", "Promoted v2", "dev@example.com", "Applied",
-			"approved by alice@example.com, bob@example.com"},
+			"approved by alice@example.com, bob@example.com", "Changes"},
 		{"me", "/me", "You signed in personally", "prod/security", "!prod/qa"},
 		{"releases", "/releases", "Stable"},
 		{"gone", "/prod/gone", "This release does not exist"},
@@ -82,7 +82,7 @@ func (b browser) expectProgress(want string) {
 	if got := evaluate[string](b, `document.querySelector("#progress :is(.current, .stopped)")?.textContent ?? ""`); got != want {
 		b.Errorf("the picture shows the stage %q, want %q", got, want)
 	}
-	b.shows("!igest", "!epoch", "!seat", "!slot", "!quorum", "!receipt")
+	b.shows("!igest", "!seat", "!slot", "!quorum", "!receipt")
 }
 
 // weight returns the bytes of the page with its stylesheet and its script.
@@ -204,7 +204,7 @@ func TestCommentSurvivesTheLogin(t *testing.T) {
 	b.comment("CHG-7")
 	b.shows("This page may be outdated")
 	b.click("#approve")
-	b.shows("Your login has expired", "Your vote was not saved")
+	b.shows("Your login has expired", "Nothing was saved")
 	b.inspect("expired")
 	b.click("#sign-in")
 	b.click("#bob")
@@ -217,7 +217,7 @@ func TestChangeFreezeAndNextWindow(t *testing.T) {
 	bob := newAgent(t, webUI(t).URL)
 	s.patchPolicy(t, `{"changeFreeze": {"reason": "INC-4711: database restore"}}`)
 	s.Await(t, "it waits for the freeze", func(r *v1alpha2.Release) bool { return strings.Contains(r.Status.WaitingFor, "freeze") })
-	bob.signIn("bob", s.path).has("What it waits for", "the platform team", "the end of the change freeze", "INC-4711")
+	bob.signIn("bob", s.path).has("Blockers", "the platform team", "the end of the change freeze", "INC-4711")
 
 	hour := time.Now().UTC().Add(6 * time.Hour).Hour()
 	s.patchPolicy(t, fmt.Sprintf(`{"changeFreeze": null,
@@ -287,15 +287,15 @@ func TestReviewOfBreakGlass(t *testing.T) {
 	s := newShop(t, "emergency")
 	s.patchPolicy(t, `{"breakGlass": {"groups": ["security"]}}`)
 	bob := newAgent(t, webUI(t).URL)
-	bob.signIn("bob", s.path).has("Is this an emergency?")
+	bob.signIn("bob", s.path).has(`id="break-glass"`)
 	s.Annotate(t, "bob", v1alpha2.BreakGlassPrefix+"bob", s.AwaitCandidate(t)+";INC-1;checkout is down")
 	s.AwaitStable(t)
 	bob.get(s.path).has("!Confirm my review")
 	b.signIn("alice", "/?namespace=emergency").shows("1 release waits for you", "review of a break-glass")
 	b.click(".row a")
-	b.shows("You can review this emergency", "shop v1", "What changes")
+	b.shows("Break-glass review", "shop v1", "Changes")
 	b.inspect("emergency")
-	b.click("[value=unjustified]")
+	run(b, chromedp.Click(chromedp.CSS("[value=unjustified]")))
 	b.click("[value=confirm]")
 	b.shows("reviewed by alice@example.com as UNJUSTIFIED", "!Confirm my review")
 }

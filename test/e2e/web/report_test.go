@@ -72,7 +72,7 @@ func TestReportOfAYear(t *testing.T) {
 	framework.Must(t, os.WriteFile(file, page.Bytes(), 0o644))
 
 	run(b, chromedp.Navigate("file://"+file))
-	b.shows("prod/security", "2027-12", "cannot tell how often")
+	b.shows("Releases\n400", "prod/security", "2027-12", "cannot tell how often")
 	if drawn := evaluate[int](b, `[...document.images].filter(i => i.naturalWidth > 0).length`); drawn != 6 {
 		t.Errorf("the browser draws %d of 6 charts", drawn)
 	}

@@ -112,7 +112,7 @@ func TestSecurityVotes(t *testing.T) {
 	t.Run("the Release is gone", func(t *testing.T) {
 		s, bob, form := setUp(t)
 		s.Kubectl(t, framework.Admin, "delete", "release", "shop", "-n", s.Namespace)
-		bob.send("POST", s.path, form).has("This release does not exist", "Your vote was not saved", "CHG-9")
+		bob.send("POST", s.path, form).has("This release does not exist", "Nothing was saved", "CHG-9")
 	})
 }
 
@@ -186,7 +186,7 @@ func TestSecurityLogin(t *testing.T) {
 	t.Run("the API server is away", func(t *testing.T) {
 		a := newAgent(t, serveInProcess(t, &rest.Config{Host: "https://" + freeAddress(t)}, server.OIDC{ClientID: identity.Audience}))
 		a.signIn("bob", "/").has("The cluster does not answer")
-		a.send("POST", "/a/b", "do=approve&comment=CHG-9").has("Your vote was not saved", "CHG-9", "Review again")
+		a.send("POST", "/a/b", "do=approve&comment=CHG-9").has("Nothing was saved", "CHG-9", "Review again")
 	})
 	t.Run("requests appear in the metrics", func(t *testing.T) {
 		a := newAgent(t, webUI(t).URL)

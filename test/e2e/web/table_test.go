@@ -39,7 +39,10 @@ func TestTableOf300Releases(t *testing.T) {
 	for _, app := range paused {
 		app.AwaitPhase(t, v1alpha2.PhasePaused)
 	}
-	b.signIn("bob", "/releases").shows("1 to 50 of 3")
+	down := newPlatform(t, "many-"+longName[5:], longName, 1, "latest", commit)
+	down.crash(t, down.Release(t).Status.Active.Color, "out of memory")
+	down.AwaitPhase(t, v1alpha2.PhaseUnavailable)
+	b.signIn("bob", "/releases").shows("1 to 50 of 3", "Unavailable")
 	b.inspect("table")
 
 	b.setJavaScript(false)
@@ -53,9 +56,11 @@ func TestTableOf300Releases(t *testing.T) {
 	b.click("[rel=next]")
 	b.shows("51 to 100 of 150")
 	search("#name", "APP-29", "1 to 4 of 4", "app-297")
-	search("#state", "W", "No releases found")
+	search("#name", "-nothing", "No releases found")
 	b.open("/releases?namespace=many-b")
-	search("#state", "W", "1 to 1 of 1")
+	b.shows("150 All", "1 Awaiting approval", "149 Paused")
+	b.click(".counts .info")
+	b.shows("1 to 1 of 1")
 	b.click("tbody a")
 	b.shows("v1 waits for your approval")
 }

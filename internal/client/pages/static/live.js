@@ -9,7 +9,7 @@ const read = {}; // the first value of each subject
 const say = (text) => { if (notice.textContent !== text) notice.textContent = text; };
 const subjects = (page) => Object.entries({
   changes: page.querySelector("#changes")?.innerHTML,
-  digest: (page.querySelector("#vote") ?? page.querySelector("#break-glass")?.form)?.elements.digest?.value,
+  digest: page.querySelector("#vote")?.elements.digest?.value,
   review: page.querySelector("[value=confirm]")?.form.elements.id.value,
 }).filter(([, value]) => value);
 
