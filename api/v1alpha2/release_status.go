@@ -387,6 +387,17 @@ func (r *RevisionStatus) RollbackRequest() string {
 	return r.Digest
 }
 
+// HasPendingRollback reports whether RollbackAnnotation requests a rollback that has not happened yet. The annotation of a finished
+// rollback stays, but it names a revision that is no longer active.
+func (r *Release) HasPendingRollback() bool {
+	active := r.Status.Active
+	if active == nil || (r.Status.Previous == nil && active.Retired == nil) {
+		return false
+	}
+	request, _ := ParseRollback(r.Annotations[RollbackAnnotation])
+	return request != "" && request == active.RollbackRequest()
+}
+
 // ParseRollback splits the value of RollbackAnnotation into the request and its optional reason.
 func ParseRollback(value string) (request, reason string) {
 	request, reason, _ = strings.Cut(value, ";")

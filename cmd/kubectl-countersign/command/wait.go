@@ -156,8 +156,7 @@ func reasonToWait(ctx context.Context, s *session.Session, name, state string, c
 		return "the operator to see the newest change", nil
 	}
 
-	request, _ := v1alpha2.ParseRollback(rel.Annotations[v1alpha2.RollbackAnnotation])
-	if st.Active != nil && st.Previous != nil && request == st.Active.RollbackRequest() {
+	if st.Previous != nil && rel.HasPendingRollback() {
 		return "the operator to finish the requested rollback", nil
 	}
 	if c := meta.FindStatusCondition(st.Conditions, v1alpha2.ConditionStalled); c != nil {

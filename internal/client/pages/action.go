@@ -15,6 +15,7 @@ import (
 // iconOfVerb has the icon of each action.
 var iconOfVerb = map[string]string{
 	"rollback":        "undo-2",
+	"cancel-rollback": "circle-stop",
 	"reinstate":       "redo-2",
 	"end-observation": "fast-forward",
 	"abort":           "circle-stop",

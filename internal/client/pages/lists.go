@@ -100,6 +100,8 @@ func (v *visit) rowOf(rel *v1alpha2.Release) row {
 // inboxPage is the data of templates/inbox.html.
 type inboxPage struct {
 	Scope *scope
+	// Outages are the unavailable Releases, unless their fix waits for the user.
+	Outages []row
 	// WaitingForYou are the Releases that need a vote or a review of the person.
 	WaitingForYou []row
 	// NeedAttention are the other Releases that have a problem, or lack the review of a break-glass.
@@ -136,7 +138,7 @@ func (v *visit) serveInbox(ctx context.Context) (err error) {
 	slices.SortStableFunc(page.WaitingForYou, func(a, b row) int { return a.Candidate.Since.Compare(b.Candidate.Since) })
 	approvable := slices.DeleteFunc(slices.Clone(page.WaitingForYou), func(r row) bool { return !r.Approvable })
 	page.Selectable = approvable[:min(len(approvable), maxSelected)]
-	listed := len(page.WaitingForYou) + len(page.NeedAttention) + len(page.InProgress)
+	listed := len(page.Outages) + len(page.WaitingForYou) + len(page.NeedAttention) + len(page.InProgress)
 	page.OtherCount = max(0, int(total.Load())-listed)
 	return v.renderPage(http.StatusOK, "inbox", frame{Title: "Inbox", Refresh: v.Base + v.r.URL.RequestURI(), Page: page})
 }
@@ -170,6 +172,8 @@ func (v *visit) groupWaitingReleases(ctx context.Context, page *inboxPage) error
 		switch {
 		case r.Seat != "":
 			page.WaitingForYou = append(page.WaitingForYou, r)
+		case r.Health == view.Unavailable:
+			page.Outages = append(page.Outages, r)
 		case r.Wrong || r.Health.IsBad() || needsReview:
 			page.NeedAttention = append(page.NeedAttention, r)
 		default:

@@ -67,6 +67,9 @@ func tableRowOf(r row) tableRow {
 	if r.State != view.RolledBack {
 		listed.Candidate = summary.InColumn(r.Candidate.Version)
 	}
+	if r.State == view.Paused {
+		listed.Phase = v1alpha2.PhasePaused
+	}
 	if r.Problem != "" {
 		listed.Message = wording.Shorten(r.Problem, 240)
 	} else if r.WaitingFor != "" && r.Phase != v1alpha2.PhasePaused {

@@ -202,13 +202,16 @@ var annotationOfVerb = map[string]string{
 
 // IsAction reports whether Act knows a verb.
 func IsAction(verb string) bool {
-	return annotationOfVerb[verb] != "" || verb == "pause" || verb == "resume"
+	return annotationOfVerb[verb] != "" || verb == "cancel-rollback" || verb == "pause" || verb == "resume"
 }
 
 // Act sends a view.Action with its Verb and Request.
 func (s *Session) Act(ctx context.Context, rel *v1alpha2.Release, verb, request string) error {
 	if key := annotationOfVerb[verb]; key != "" {
 		return s.Request(ctx, rel, key, request)
+	}
+	if verb == "cancel-rollback" {
+		return s.Annotate(ctx, rel, map[string]any{v1alpha2.RollbackAnnotation: nil})
 	}
 	return s.Patch(ctx, rel, map[string]any{"spec": map[string]any{"paused": verb == "pause"}})
 }

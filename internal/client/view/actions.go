@@ -13,7 +13,7 @@ import (
 
 // Action is a request that applies to a Release now.
 type Action struct {
-	// Verb is the command of the plugin, and Label is the text of its button.
+	// Verb names the action in URLs and forms, like the command of the plugin. Label is the text of its button.
 	Verb, Label string
 	// Effect has whole sentences, without the final period.
 	Effect      string
@@ -27,7 +27,10 @@ func ActionsOf(w *World) (actions []Action) {
 	status := w.status()
 	versions := summary.VersionsOf(status)
 	candidate := status.Candidate
-	if status.RollbackTarget() != "" {
+	if w.Release.HasPendingRollback() {
+		effect := "The request to roll back to " + versions.Previous + " is withdrawn, and " + versions.Active + " keeps the traffic"
+		actions = append(actions, Action{Verb: "cancel-rollback", Label: "Cancel rollback", Effect: effect})
+	} else if status.RollbackTarget() != "" {
 		const effect = "A rollback needs no approval"
 		actions = append(actions, Action{"rollback", "Roll back", effect, ToPrevious, status.Active.RollbackRequest()})
 	}
@@ -62,6 +65,9 @@ func (w *World) actionsForCandidate() (actions []Action) {
 	}
 
 	effect := "The candidate, " + summary.VersionsOf(status).Candidate + ", is stopped. It can be retried later"
+	if w.Release.HasPendingRollback() {
+		effect += ". The pending rollback continues"
+	}
 	abort := Action{"abort", "Abort", effect, "", candidate.Name()}
 	if status.Phase == v1alpha2.PhasePromoting && status.Active != nil {
 		abort.Destination = ToActive

@@ -80,6 +80,9 @@ func MoveOf(w *World, destination Destination) Move {
 		if move.Diff.Summary != nil {
 			move.Warnings = move.Diff.Summary.Warnings
 		}
+		if w.Release.HasPendingRollback() {
+			move.Warnings = append([]string{w.describePendingRollback() + ". The candidate waits for that"}, move.Warnings...)
+		}
 		target = w.describeCandidate()
 	case ToActive:
 		move.From = versions.Candidate
@@ -116,6 +119,9 @@ func warnOfRollback(status *v1alpha2.ReleaseStatus) (warnings []string) {
 	}
 	if previous := status.Previous; previous != nil && previous.Unhealthy != "" {
 		warnings = append(warnings, "The target, "+versions.Previous+", is not healthy. "+previous.Unhealthy)
+	}
+	if candidate := status.Candidate; candidate != nil && candidate.Halted == nil && status.Previous == nil && candidate.Color != "" {
+		warnings = append(warnings, "The target needs the idle color, so the candidate, "+versions.Candidate+", loses its Pods")
 	}
 	for _, object := range status.RequiredObjects {
 		if object.Missing && object.OnlyForRollback {

@@ -57,6 +57,42 @@ func TestConsequencesOfARollback(t *testing.T) {
 	}
 }
 
+func TestAPendingRollbackIsVisibleAndCanBeCanceled(t *testing.T) {
+	w := afterPromotion()
+	status := w.status()
+	status.Active.Retired = &status.Previous.RevisionStatus
+	status.Previous = nil
+	status.Phase = v1alpha2.PhasePreparing
+	status.Candidate = &v1alpha2.CandidateStatus{Version: "v3", Color: v1alpha2.Blue}
+	status.Conditions = append(status.Conditions, metav1.Condition{Type: v1alpha2.ConditionReady, Status: metav1.ConditionTrue})
+	contains(t, MoveOf(w, ToPrevious).Text(Style{}), "the candidate, v3, loses its Pods")
+
+	w.Release.Annotations = map[string]string{v1alpha2.RollbackAnnotation: status.Active.RollbackRequest()}
+	contains(t, OutcomeOf(w).Detail, "requested a rollback to v1")
+	contains(t, MoveOf(w, ToCandidate).Text(Style{}), "requested a rollback to v1")
+	if got := ActionsOf(w)[0].Label; got != "Cancel rollback" {
+		t.Errorf("the first action is %s", got)
+	}
+	if colors := w.describeColors(); colors[1].Name != "v1" || colors[1].Color != v1alpha2.Blue || !colors[2].IsQueued {
+		t.Errorf("blue is not shown with the target of the rollback: %+v", colors)
+	}
+}
+
+func TestAnOutageIsNotBlamedOnAnEarlierRollback(t *testing.T) {
+	w := afterPromotion()
+	status := w.status()
+	status.Candidate = &v1alpha2.CandidateStatus{Halted: &v1alpha2.HaltedStatus{Reason: v1alpha2.ReasonRolledBack}}
+	status.Phase = v1alpha2.PhaseUnavailable
+	status.WaitingFor = "a ready Pod: exceeded quota"
+	status.Conditions = []metav1.Condition{
+		{Type: v1alpha2.ConditionAvailable, Status: metav1.ConditionFalse, Message: "Service shop has no ready endpoint"},
+		{Type: v1alpha2.ConditionStalled, Status: metav1.ConditionTrue, Reason: v1alpha2.ReasonRolledBack, Message: "v3 crashed"},
+	}
+	outcome := ReportOf(w).Outcome
+	contains(t, outcome.Detail, "no ready endpoint")
+	contains(t, outcome.Cause, "exceeded quota")
+}
+
 func TestEventsOmitAdviceAndTheirOwnLink(t *testing.T) {
 	w := afterPromotion()
 	w.status().URL = "https://countersign.example.com/prod/shop"

@@ -46,8 +46,16 @@ func OutcomeOf(w *World) Outcome {
 	status := w.status()
 	versions := summary.VersionsOf(status)
 	outcome, hasTrouble := w.describeTraffic(versions)
+	isRollingBack := w.Release.HasPendingRollback() && !status.Switch.InFlight()
 	switch {
+	case hasTrouble && isRollingBack:
+		outcome.Next = w.describePendingRollback()
 	case hasTrouble:
+	case isRollingBack:
+		outcome = Outcome{Headline: w.usersGet(versions.Active) + ", until the rollback", Detail: w.describePendingRollback(), Level: doubtful}
+		if reason, isProblem := mainReason(&w.Release); isProblem {
+			outcome.Detail += ". " + reason
+		}
 	case w.IsRolledBack():
 		outcome = w.describeRollback(versions)
 	case status.Candidate != nil:
@@ -62,6 +70,12 @@ func OutcomeOf(w *World) Outcome {
 		}
 	}
 	return outcome
+}
+
+func (w *World) describePendingRollback() string {
+	requester := cmp.Or(w.Release.Annotations[v1alpha2.RollbackAnnotation+v1alpha2.RequesterSuffix], "A user")
+	return fmt.Sprintf("%s requested a rollback to %s. The traffic switches as soon as its Pods are ready",
+		requester, summary.VersionsOf(w.status()).Previous)
 }
 
 // IsRolledBack reports whether the last thing that happened is a rollback: no new version and no undo came after it.

@@ -50,7 +50,7 @@ func (w *World) listState() ListState {
 		return RolledBack
 	case isProblem || len(status.BreakGlassReviews) > 0:
 		return NeedsAttention
-	case status.Phase == v1alpha2.PhasePaused:
+	case w.Release.Spec.Paused:
 		return Paused
 	case status.Phase == v1alpha2.PhaseAwaitingApproval && status.Blockers.Find(v1alpha2.ReasonAwaitingApproval) != nil:
 		return WaitsForApproval

@@ -196,6 +196,14 @@ func ReportOf(w *World) Report {
 	if r.Health.IsBad() {
 		r.Outcome.Cause = r.causeOfFault()
 	}
+	if r.Health == Unavailable && r.Outcome.Cause == "" { // For example, a quota has left no Pod to describe.
+		r.Outcome.Cause = formatUnlessEmpty(status.WaitingFor, "The operator waits for %s")
+	}
+	if restart := cmp.Or(status.Active, &v1alpha2.ActiveStatus{}).Restart; restart != nil && restart.CompletionTime == nil &&
+		restart.CancelTime == nil {
+		r.Notes = append(r.Notes, "A restart began at "+wording.Clock(restart.RequestTime.Time, w.Now)+
+			", and has not replaced all Pods yet"+formatUnlessEmpty(status.WaitingFor, ". The operator waits for %s"))
+	}
 	r.Preconditions = status.Preconditions
 	r.Blockers = status.Blockers
 	if active := status.Active; active != nil && active.CompletionTime != nil && len(active.PostPromotion) > 0 {
@@ -391,9 +399,8 @@ func (w *World) reinstateNotes() []string {
 	return []string{note}
 }
 
-// rollbackNotes describes an unhealthy previous revision, and a rollback that has not happened yet.
+// rollbackNotes describes an unhealthy previous revision.
 func (w *World) rollbackNotes() (notes []string) {
-	rel := &w.Release
 	status := w.status()
 	active := status.Active
 	if active == nil || status.Previous == nil {
@@ -401,10 +408,6 @@ func (w *World) rollbackNotes() (notes []string) {
 	}
 	if active.AutomaticRollback == v1alpha2.RollbackTargetUnhealthy && active.FailureTime == nil { // otherwise the outcome says so
 		notes = append(notes, "The previous revision fails, which can delay or prevent an automatic rollback. "+status.Previous.Unhealthy)
-	}
-	if request, _ := v1alpha2.ParseRollback(rel.Annotations[v1alpha2.RollbackAnnotation]); request == active.RollbackRequest() {
-		requester := cmp.Or(rel.Annotations[v1alpha2.RollbackAnnotation+v1alpha2.RequesterSuffix], "Somebody")
-		notes = append(notes, requester+" requested a rollback. The operator has not finished it yet")
 	}
 	return notes
 }
@@ -428,6 +431,8 @@ func (w *World) describeColors() (all []Color) {
 	}
 	if status.Previous != nil {
 		all = append(all, w.describePrevious())
+	} else if w.Release.HasPendingRollback() {
+		all = append(all, w.describeRedeployed())
 	}
 	if status.Candidate != nil {
 		all = append(all, w.describeCandidate())
@@ -473,6 +478,18 @@ func (w *World) describePrevious() Color {
 	return color
 }
 
+// describeRedeployed describes the target of a cold rollback, which has taken the idle color.
+func (w *World) describeRedeployed() Color {
+	target := w.status().Active.Retired
+	color := w.describeColor(RolePrevious, EnvironmentOf(target))
+	color.Name = summary.VersionsOf(w.status()).Previous
+	color.Digest = target.Digest
+	color.RevisionNumber = target.RevisionNumber
+	color.Version = target.Version
+	color.About = "starting for the requested rollback"
+	return color
+}
+
 func (w *World) describeCandidate() Color {
 	status := w.status()
 	candidate := status.Candidate
@@ -483,7 +500,7 @@ func (w *World) describeCandidate() Color {
 	color.Version = candidate.Version
 	color.Authors = candidate.Authors
 
-	colorRunsPrevious := status.Previous != nil && status.Previous.Color == candidate.Color
+	colorRunsPrevious := (status.Previous != nil && status.Previous.Color == candidate.Color) || w.Release.HasPendingRollback()
 	color.About = "since " + formatTime(candidate.StartTime.Time)
 	if candidate.Halted != nil {
 		color.About = fmt.Sprintf("halted at %s (%s)", formatTime(candidate.Halted.Time.Time), candidate.Halted.Reason)
@@ -550,10 +567,15 @@ func mainReason(rel *v1alpha2.Release) (message string, isProblem bool) {
 	ready := find(v1alpha2.ConditionReady)
 	approved := find(v1alpha2.ConditionApproved)
 
+	isOutage := status.Active != nil && isUnavailable(status)
+	// A stopped candidate stalls the Release until the next apply, but it does not explain an outage.
+	isAboutCandidate := stalled.Reason == v1alpha2.ReasonRejected || (status.Candidate != nil && status.Candidate.Halted != nil &&
+		stalled.Reason == status.Candidate.Halted.Reason)
+
 	switch {
-	case stalled.Status == metav1.ConditionTrue:
+	case stalled.Status == metav1.ConditionTrue && (!isOutage || !isAboutCandidate):
 		return stalled.Message, true
-	case status.Active != nil && isUnavailable(status):
+	case isOutage:
 		return find(v1alpha2.ConditionAvailable).Message, true
 	case ready.Status == metav1.ConditionFalse && status.Phase != v1alpha2.PhaseAwaitingApproval:
 		return ready.Message, false

@@ -242,6 +242,7 @@ func TestPeopleDecideAndAuditorsReadWhy(t *testing.T) {
 	b.signIn("alice", s.path)
 	look("emergency-release", "Users get 1.6", "bob@example.com released it at", "in an emergency",
 		"Confirm my review", "timeoutSeconds: 30")
+	run(b, chromedp.Click(chromedp.CSS("[value=justified]")))
 	b.click("[value=confirm]")
 	b.shows("reviewed by alice@example.com")
 

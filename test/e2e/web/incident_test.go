@@ -90,7 +90,8 @@ func TestOutage(t *testing.T) {
 
 	// A user who may read neither Pods nor events gets the rest.
 	editIDTokens(t, webUI(t).URL, func(claims *identity.Claims) { claims.Groups = []string{"reviewers"} })
-	newAgent(t, webUI(t).URL).signIn("bob", s.path).has("Outage", "0/50 Pods ready", `id="rollback"`, "!panic", "!TrafficSwitched")
+	newAgent(t, webUI(t).URL).signIn("bob", s.path).
+		has("Outage", "0/50 Pods ready", "DB_POOL_SIZE must be positive", `id="rollback"`, "!NotReady", "!TrafficSwitched")
 
 	b.setJavaScript(false)
 	b.open(s.path)
@@ -168,4 +169,11 @@ func TestSecurityActions(t *testing.T) {
 	waiting := s.Await(t, "the fix waits", func(r *v1alpha2.Release) bool { return r.Status.Blockers.Find(v1alpha2.BlockerObservation) != nil })
 	erin.signIn("bob", "/me") // only an approver may end an observation
 	act("end-observation", waiting.Status.Active.EndObservationRequest(), hasPhase(v1alpha2.PhaseAwaitingApproval))
+
+	// The candidate has the idle color now, and the quota keeps the target of a rollback from starting.
+	s.Kubectl(t, framework.Admin, "create", "quota", "full", "--hard=pods=1", "-n", s.Namespace)
+	s.Kubectl(t, framework.Admin, "wait", "quota/full", "--for=jsonpath={.status.used.pods}", "-n", s.Namespace)
+	s.RequestRollback(t, onCall)
+	erin.get(s.path).has("erin@example.com requested a rollback", `!id="rollback"`)
+	act("cancel-rollback", "", func(r *v1alpha2.Release) bool { return !r.HasPendingRollback() && r.Status.Active.Version == "v3" })
 }

@@ -40,7 +40,7 @@ func TestBobApproves(t *testing.T) {
 
 	b.click(".row a")
 	b.shows("v2 waits for your approval", "Verified: these", "Yours is the last approval",
-		"Try the candidate at preview.example.com", "CHG-481", "Service shop", "1/1 Pods ready", "bob@example.com approves v2")
+		"Try the candidate at preview.example.com", "CHG-481", "Service shop", "1/1 Pods ready", "As bob@example.com, you approve v2")
 	b.inspect("release")
 	b.expectProgress("Approval")
 	if n := b.weight(); n > 50_000 {
