@@ -47,9 +47,9 @@ manifests: ## Generate the CRDs, the Helm chart and the Argo CD configuration.
 generate: ## Generate the DeepCopy methods and the reference pages.
 	go -C hack tool controller-gen object:headerFile=boilerplate.go.txt paths=../api/...
 	hack/run gen/attacks
-	hack/run gen/reference/reasons docs/troubleshooting.md
-	hack/gen/reference/api/generate.sh docs/api.md
-	hack/run gen/reference docs/observability.md
+	hack/run gen/reference/reasons docs/operations/troubleshooting.md
+	hack/gen/reference/api/generate.sh docs/reference/api.md
+	hack/run gen/reference docs/operations/monitoring.md
 
 lint: ## Lint the Go code.
 	@hack/verify.sh --part lint

@@ -27,7 +27,7 @@ found=$(echo "$nodes" | sed -n \
   -e 's|^name=k3d-\(.*\)-server-[0-9]*$|k3d \1|p' \
   -e 's|^minikube=\(..*\)|minikube \1|p' | sed -n 1p)
 tool=${found%% *} cluster=${found#* }
-[ -n "$tool" ] || fail "Context $context is not a cluster of kind, k3d or minikube, so nothing was installed. Select such a cluster with kubectl config use-context, or follow docs/install.md."
+[ -n "$tool" ] || fail "Context $context is not a cluster of kind, k3d or minikube, so nothing was installed. Select such a cluster with kubectl config use-context, or follow docs/getting-started/installation.md."
 command -v "$tool" >/dev/null || fail "Context $context is a cluster of $tool, but $tool is not on the PATH. Install it, and run the command again."
 
 echo "--- Building the operator and the plugin, which takes some minutes the first time"

@@ -47,7 +47,7 @@ api() {
   same config/crd/bases "$aside/crd"
   same api/v1alpha2/zz_generated.deepcopy.go "$aside/api/zz_generated.deepcopy.go"
   hack/gen/reference/api/generate.sh "$aside/api.md"
-  same docs/api.md "$aside/api.md"
+  same docs/reference/api.md "$aside/api.md"
 }
 
 chart() {
@@ -94,13 +94,13 @@ part prose_of_docs hack/tools/prose '*.md' docs
 part prose_of_go hack/tools/prose '*.go'
 part workflows hack/tools/workflows config/samples/pipelines/github config/samples/directory .github .ci 'test/e2e/*/doc.go'
 part macos hack/tools/macos hack/cluster go.mod $(git grep -lE '"syscall"|x/sys/unix|^//go:build' '*.go') # only these files depend on the system
-part api api config/crd docs/api.md hack/gen/crd hack/gen/reference/api hack/boilerplate.go.txt go.mod hack/go.mod
-part chart hack/gen/chart charts config docs/values.md
+part api api config/crd docs/reference/api.md hack/gen/crd hack/gen/reference/api hack/boilerplate.go.txt go.mod hack/go.mod
+part chart hack/gen/chart charts config docs/reference/helm-values.md
 
 hack/run gen/attacks -into "$aside/SECURITY.md"
 same SECURITY.md "$aside/SECURITY.md"
 
-cp docs/observability.md "$aside"
+cp docs/operations/monitoring.md "$aside"
 hack/run gen/reference "$aside/observability.md"
 hack/run gen/reference/reasons "$aside/troubleshooting.md"
 for page in observability troubleshooting; do

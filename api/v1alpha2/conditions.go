@@ -165,7 +165,7 @@ const (
 	// Next: find out what the step has changed. Then apply a new revision, or retry. Both need new
 	//   approvals, and run all steps again.
 	// Run: kubectl logs -n NAMESPACE -l countersign.dev/release=RELEASE,countersign.dev/step --prefix
-	ReasonStepFailed = "StepFailed"
+	ReasonStepFailed = "JobFailed"
 	// ReasonReadFailed: the operator cannot read the objects of the Release, so the rest of the status
 	// can be outdated.
 	//
@@ -231,7 +231,7 @@ const (
 	//
 	// On: Ready=False, Released=False, Stalled=True, Available=True, Available=False.
 	// Next: a cluster administrator checks that the objects come from the backup, and confirms the
-	//   restore (docs/recovery.md).
+	//   restore (docs/operations/recovery.md).
 	// Run: kubectl countersign restore RELEASE -n NAMESPACE
 	ReasonRestorePending = "RestorePending"
 	// ReasonRestartStuck: restarted Pods did not become available in time. The old Pods keep

@@ -51,8 +51,8 @@ type ConfigRef struct {
 	Name string `json:"name"`
 }
 
-// ConfigCopy is a ConfigMap or Secret of a revision, with the copy that its Pods use.
-type ConfigCopy struct {
+// ConfigSnapshot is a ConfigMap or Secret of a revision, with the copy that its Pods use.
+type ConfigSnapshot struct {
 	// kind is the kind of both objects.
 	Kind ConfigKind `json:"kind"`
 	// name is the name of the original, as in the template.
@@ -76,7 +76,7 @@ type ConfigCopy struct {
 }
 
 // Original refers to the ConfigMap or Secret that people wrote.
-func (c ConfigCopy) Original() ConfigRef { return ConfigRef{Kind: c.Kind, Name: c.Name} }
+func (c ConfigSnapshot) Original() ConfigRef { return ConfigRef{Kind: c.Kind, Name: c.Name} }
 
 // Compare orders references by their kind, and then by their name.
 func (r ConfigRef) Compare(other ConfigRef) int {

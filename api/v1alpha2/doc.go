@@ -17,7 +17,7 @@
 // the conditions, are a summary for people and tools. No decision depends on that summary.
 //
 // Only Countersign itself reads some of the stored facts, such as hashes and counters. The description of such a
-// field ends with a sentence that begins with "Internal:", and docs/stability.md exempts the field from its promise.
+// field ends with a sentence that begins with "Internal:", and docs/reference/stability.md exempts the field from its promise.
 //
 // +kubebuilder:object:generate=true
 // +kubebuilder:validation:Optional

@@ -16,7 +16,7 @@ import (
 
 // ReleaseStatus is the state of a Release that the operator observed and recorded.
 // The API server checks each field of a schema at each write. So the inner fields of some lists have none,
-// and only the API reference (docs/api.md) describes them.
+// and only the API reference (docs/reference/api.md) describes them.
 // +structType=atomic
 type ReleaseStatus struct {
 	// observedGeneration is the generation of the spec that this status describes.
@@ -189,7 +189,7 @@ type ReleaseStatus struct {
 	PassedImages map[string]PassedImage `json:"passedImages,omitempty"`
 	// prePromotionJobs lists the steps that the operator started for the latest revision that ran any.
 	// +optional
-	PrePromotionJobs []StepStatus `json:"prePromotionJobs,omitempty"`
+	PrePromotionJobs []PrePromotionJobStatus `json:"prePromotionJobs,omitempty"`
 	// inPlaceWorkloads describes the in-place workloads of the active revision.
 	// +optional
 	InPlaceWorkloads []InPlaceStatus `json:"inPlaceWorkloads,omitempty"`
@@ -304,7 +304,7 @@ type RevisionStatus struct {
 	// sources lists the Deployments and CronJobs in spec.workloads, each with a hash of its content.
 	Sources []Source `json:"sources,omitempty" status:"internal"`
 	// config lists the ConfigMaps and Secrets of the revision.
-	Config []ConfigCopy `json:"config,omitempty" status:"internal"`
+	Config []ConfigSnapshot `json:"config,omitempty" status:"internal"`
 	// templateHash identifies the Pod templates of the blue/green Deployments. Empty if there are none.
 	TemplateHash string `json:"templateHash" status:"internal"`
 	// images lists the images that the spec names by tag, each with the digest that a
@@ -692,7 +692,7 @@ type CandidateStatus struct {
 	// +optional
 	// +kubebuilder:validation:Schemaless
 	// +kubebuilder:pruning:PreserveUnknownFields
-	Config []ConfigCopy `json:"config,omitempty"`
+	Config []ConfigSnapshot `json:"config,omitempty"`
 	// templateHash identifies the Pod templates of the blue/green Deployments. Empty if there are none.
 	TemplateHash string `json:"templateHash,omitempty" status:"internal"`
 	// images lists the images that the spec names by tag, each with the digest that a

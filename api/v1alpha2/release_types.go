@@ -123,7 +123,7 @@ type ReleaseSpec struct {
 	// +listType=map
 	// +listMapKey=name
 	// +kubebuilder:validation:MaxItems=8
-	PrePromotionJobs []Step `json:"prePromotionJobs,omitempty"`
+	PrePromotionJobs []PrePromotionJob `json:"prePromotionJobs,omitempty"`
 
 	// config defines how approvals cover the ConfigMaps and Secrets that a Pod template
 	// refers to. By default, the operator copies all of them, and approvals cover their

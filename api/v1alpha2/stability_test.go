@@ -17,10 +17,10 @@ import (
 
 var write = flag.Bool("write", false, "write the golden file of this version")
 
-// internalMark ends the description of each field that docs/stability.md exempts from its promise.
+// internalMark ends the description of each field that docs/reference/stability.md exempts from its promise.
 const internalMark = "Internal: a later version can change this field."
 
-// openAPI has the parts of a schema that docs/stability.md promises to keep, and the description that can exempt a field.
+// openAPI has the parts of a schema that docs/reference/stability.md promises to keep, and the description that can exempt a field.
 type openAPI struct {
 	Description                 string
 	Type                        string

@@ -4,7 +4,7 @@
 package v1alpha2
 
 // Version is the version of Countersign: of the operator, the plugin and the chart. It is a constant of the
-// source, so that each way to build a commit gives the same program. docs/stability.md says what an upgrade keeps.
+// source, so that each way to build a commit gives the same program. docs/reference/stability.md says what an upgrade keeps.
 const Version = "v0.3.0"
 
 // VersionAnnotation has the Version of the operator. It is on the ReleaseIndex in ProbeNamespace.

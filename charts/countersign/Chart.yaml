@@ -7,7 +7,7 @@ description: Blue/green releases on Kubernetes that nobody can ship alone
 type: application
 version: 0.3.0
 appVersion: v0.3.0
-# docs/stability.md says what the oldest versions lack.
+# docs/reference/stability.md says what the oldest versions lack.
 kubeVersion: ">=1.32.0-0"
 home: https://github.com/countersign/countersign
 sources:

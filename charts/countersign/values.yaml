@@ -31,20 +31,20 @@ serviceAccount:
   annotations: {}
 
 # How people sign in, which decides whose votes count: eks, gke, aks, openshift, rancher, or
-# certificates for client certificates. Leave it empty for OpenID Connect (docs/identity.md).
+# certificates for client certificates. Leave it empty for OpenID Connect (docs/security/authentication.md).
 platform: ""
 
 # Accept requests that an access proxy such as Teleport or Tailscale sends in the name of a
-# person. Everybody who may impersonate users can then vote in any name (docs/identity.md).
+# person. Everybody who may impersonate users can then vote in any name (docs/security/authentication.md).
 trustImpersonation: false
 
 # More proofs of a personal login: keys of the user's extra information, each with the beginning
-# of its value (docs/identity.md).
+# of its value (docs/security/authentication.md).
 logins: {}
 
 # Regular expression for the whole usernames of people. All other users are programs: they cannot
 # vote, and their changes have an unknown author. Empty means email addresses and the default of
-# the platform (docs/identity.md).
+# the platform (docs/security/authentication.md).
 people: ""
 
 # Regular expression for the whole usernames of programs that the value people also matches, such
@@ -81,7 +81,7 @@ operator:
   # Affinity of the Pods. By default they are spread across nodes.
   affinity: {}
   # Number of Releases to reconcile at the same time. 0 uses the default of 32
-  # (docs/performance.md).
+  # (docs/operations/performance.md).
   workers: 0
   # Maximum number of API requests per second. 0 uses the default of 200.
   qps: 0
@@ -161,7 +161,7 @@ firstPolicy:
   namespaces: ["default"]
   # How many people, other than the authors, have to approve a release.
   approvals: 1
-  # Groups whose members can approve. The chart gives them ClusterRole release-approver in these
+  # Groups whose members can approve. The chart gives them ClusterRole countersign-release-approver in these
   # namespaces. If empty, you bind this role yourself.
   groups: []
 
@@ -178,7 +178,7 @@ serviceMonitor:
 
 # Objects for the Prometheus Operator.
 prometheusRule:
-  # Create a PrometheusRule with the alerts in docs/observability.md.
+  # Create a PrometheusRule with the alerts in docs/operations/monitoring.md.
   create: false
   # Labels that Prometheus selects it by.
   labels: {}
@@ -196,7 +196,7 @@ traces:
   # empty, no traces are sent.
   endpoint: ""
 
-# The records for auditors (docs/records.md).
+# The records for auditors (docs/security/audit-trail.md).
 audit:
   # Address of an S3 bucket, as https://HOST/BUCKET/PREFIX. If empty, records stay only in the
   # cluster.
@@ -208,7 +208,7 @@ audit:
   maxSize: ""
 
 # Messages to Slack or Teams about needed votes, promotions, rollbacks, vetoes and break-glass
-# (docs/chat.md).
+# (docs/operations/chat.md).
 chat:
   # Channels, for example [{slack: URL}] or [{namespaces: [shop-*], teams: URL}]. A channel
   # without namespaces gets all messages.
@@ -217,7 +217,7 @@ chat:
   # instead of channels to keep the addresses out of Git.
   secret: ""
 
-# Events of Releases as CloudEvents to an HTTP endpoint (docs/observability.md).
+# Events of Releases as CloudEvents to an HTTP endpoint (docs/operations/monitoring.md).
 notifications:
   # URL that receives the events. If empty, no events are sent.
   url: ""
@@ -225,12 +225,12 @@ notifications:
   secret: "countersign-notifications"
   # Trust only the certificate authorities in entry ca.crt of that Secret.
   ca: false
-  # Event reasons to send, for example RolledBack (docs/observability.md). Defaults to all.
+  # Event reasons to send, for example RolledBack (docs/operations/monitoring.md). Defaults to all.
   reasons: []
   # How long to retry an event before it is dropped, for example 1h. Defaults to 15 minutes.
   retryFor: ""
 
-# Web pages for people without kubectl (docs/web.md).
+# Web pages for people without kubectl (docs/operations/web-ui.md).
 web:
   # Create the Deployment and the Service countersign-web. It requires url, issuer, clientID and
   # the Secret.

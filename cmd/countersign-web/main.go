@@ -1,7 +1,7 @@
 // Copyright The Countersign Authors.
 // SPDX-License-Identifier: Apache-2.0
 
-// Command countersign-web serves the optional web pages (docs/web.md). The image has it as /web.
+// Command countersign-web serves the optional web pages (docs/operations/web-ui.md). The image has it as /web.
 //
 // It is a separate program, because HTML templates keep the Go linker from removing unused methods. With the
 // pages in their binary, the operator and the webhook would each need about 27 MiB more.

@@ -194,9 +194,9 @@ func TestGolden(t *testing.T) {
 	})
 }
 
-// TestDocs compares the examples in docs/plugin.md with the golden files.
+// TestDocs compares the examples in docs/reference/plugin.md with the golden files.
 func TestDocs(t *testing.T) {
-	docs, err := os.ReadFile("../../docs/plugin.md")
+	docs, err := os.ReadFile("../../docs/reference/plugin.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -206,7 +206,7 @@ func TestDocs(t *testing.T) {
 			t.Fatal(err)
 		}
 		if !bytes.Contains(docs, golden) {
-			t.Errorf("docs/plugin.md does not contain testdata/%s", file)
+			t.Errorf("docs/reference/plugin.md does not contain testdata/%s", file)
 		}
 	}
 }

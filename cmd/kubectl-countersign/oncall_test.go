@@ -158,7 +158,7 @@ func TestStatusShowsTheWorstPods(t *testing.T) {
 func TestDailyWorkNeedsTenTerms(t *testing.T) {
 	rarerTerm := regexp.MustCompile(`(?i)\b(digest|sha256|epoch|seat|slot|quorum|receipt|color)s?\b`)
 	statuses, _ := filepath.Glob("testdata/*.status.txt")
-	for _, file := range append(statuses, "testdata/rolled-back.history.txt", "../../docs/tutorial.md") {
+	for _, file := range append(statuses, "testdata/rolled-back.history.txt", "../../docs/getting-started/tutorial.md") {
 		text, err := os.ReadFile(file)
 		if term := rarerTerm.Find(text); err != nil || term != nil {
 			t.Errorf("%s has the term %q (%v)", file, term, err)

@@ -25,7 +25,7 @@ spec:
   - expression: "!dyn(oldObject).?status.?active.hasValue() || oldObject.metadata.?annotations[?'countersign.dev/leave'].hasValue()"
     message: >-
       If you uninstall the whole application, you have nothing more to do. If a workload keeps running, only a new Release
-      with this name can change it. To return to a plain Deployment, see docs/adoption.md
+      with this name can change it. To return to a plain Deployment, see docs/user-guide/onboarding.md
   - expression: "!dyn(oldObject).?status.?active.hasValue() || has(oldObject.spec.services) || !has(oldObject.spec.workloads)"
     message: The deletion works. Each active workload keeps running as long as its Deployment or CronJob in spec.workloads exists
 ---

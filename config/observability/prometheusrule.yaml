@@ -23,7 +23,7 @@ spec:
         summary: "Release {{ $labels.namespace }}/{{ $labels.name }} was rolled back"
         description: "A check failed after the switch, or a person asked for a rollback. The previous revision serves again. Find the cause, and apply a fixed template."
         runbook: "kubectl describe release {{ $labels.name }} -n {{ $labels.namespace }}"
-        runbook_url: "https://github.com/countersign/countersign/blob/main/docs/troubleshooting.md#rolledback"
+        runbook_url: "https://github.com/countersign/countersign/blob/main/docs/operations/troubleshooting.md#rolledback"
     - alert: CountersignServingFails
       expr: |
         max by (namespace, name, reason) (countersign_release_stalled{reason=~"RollbackDelayed|RollbackImpossible|Irreversible|Unavailable"}) == 1
@@ -36,7 +36,7 @@ spec:
         summary: "Release {{ $labels.namespace }}/{{ $labels.name }} fails, and the operator does not roll back ({{ $labels.reason }})"
         description: "The previous revision is missing or no better, the API server refuses the rollback, no Pod can start, or the active revision is marked irreversible. Somebody has to decide. The message of condition Stalled says what to do."
         runbook: "kubectl describe release {{ $labels.name }} -n {{ $labels.namespace }}"
-        runbook_url: "https://github.com/countersign/countersign/blob/main/docs/troubleshooting.md#{{ $labels.reason | toLower }}"
+        runbook_url: "https://github.com/countersign/countersign/blob/main/docs/operations/troubleshooting.md#{{ $labels.reason | toLower }}"
     - alert: CountersignCannotObserve
       expr: |
         max by (namespace, name, reason) (countersign_release_stalled{reason=~"ChecksUnreachable|ReadFailed"}) == 1
@@ -48,7 +48,7 @@ spec:
         summary: "The operator cannot see whether Release {{ $labels.namespace }}/{{ $labels.name }} is healthy ({{ $labels.reason }})"
         description: "Its checks get no answer from either color, or it cannot read the objects of the Release. Traffic stays where it is. Find out whether users get answers."
         runbook: "kubectl describe release {{ $labels.name }} -n {{ $labels.namespace }}"
-        runbook_url: "https://github.com/countersign/countersign/blob/main/docs/troubleshooting.md#{{ $labels.reason | toLower }}"
+        runbook_url: "https://github.com/countersign/countersign/blob/main/docs/operations/troubleshooting.md#{{ $labels.reason | toLower }}"
     - alert: CountersignHalted
       expr: |
         max by (namespace, name) (countersign_release_phase{phase=~"Failed|Rejected|Aborted"}) == 1
@@ -59,7 +59,7 @@ spec:
         summary: "The candidate of Release {{ $labels.namespace }}/{{ $labels.name }} is halted"
         description: "It failed its checks, was not ready in time, was aborted or was rejected. The active revision keeps serving traffic. Apply a fixed template, or ask for the rejection to be withdrawn."
         runbook: "kubectl describe release {{ $labels.name }} -n {{ $labels.namespace }}"
-        runbook_url: "https://github.com/countersign/countersign/blob/main/docs/operations.md#retry-a-candidate"
+        runbook_url: "https://github.com/countersign/countersign/blob/main/docs/operations/rollbacks.md#retry-a-candidate"
     - alert: CountersignStalled
       expr: |
         max by (namespace, name, reason) (countersign_release_stalled{reason!~"RolledBack|RollbackDelayed|RollbackImpossible|Irreversible|Unavailable|GateBroken"}) == 1
@@ -71,7 +71,7 @@ spec:
         summary: "Release {{ $labels.namespace }}/{{ $labels.name }} cannot continue ({{ $labels.reason }})"
         description: "Somebody has to act. The message of condition Stalled says what to do."
         runbook: "kubectl describe release {{ $labels.name }} -n {{ $labels.namespace }}"
-        runbook_url: "https://github.com/countersign/countersign/blob/main/docs/troubleshooting.md#{{ $labels.reason | toLower }}"
+        runbook_url: "https://github.com/countersign/countersign/blob/main/docs/operations/troubleshooting.md#{{ $labels.reason | toLower }}"
     - alert: CountersignApprovalWaiting
       expr: time() - max by (namespace, name) (countersign_approval_waiting_since_timestamp_seconds) > 24 * 3600
       labels:
@@ -80,7 +80,7 @@ spec:
         summary: "A tested candidate of Release {{ $labels.namespace }}/{{ $labels.name }} has been waiting for more than a day"
         description: "It waits for approvals or for a change window. The column WAITING-FOR says whose approval is missing."
         runbook: "kubectl get release {{ $labels.name }} -n {{ $labels.namespace }}"
-        runbook_url: "https://github.com/countersign/countersign/blob/main/docs/troubleshooting.md#awaitingapproval"
+        runbook_url: "https://github.com/countersign/countersign/blob/main/docs/operations/troubleshooting.md#awaitingapproval"
     - alert: CountersignReviewOverdue
       expr: max by (namespace, name) (countersign_review_overdue) > 0
       labels:
@@ -89,7 +89,7 @@ spec:
         summary: "A break-glass of Release {{ $labels.namespace }}/{{ $labels.name }} was not reviewed in time"
         description: "Until another approver has reviewed it, approvals cannot promote another candidate. The message of condition ReviewPending has the command."
         runbook: "kubectl get release {{ $labels.name }} -n {{ $labels.namespace }} -o jsonpath='{.status.breakGlassReviews}'"
-        runbook_url: "https://github.com/countersign/countersign/blob/main/docs/troubleshooting.md#reviewoverdue"
+        runbook_url: "https://github.com/countersign/countersign/blob/main/docs/operations/troubleshooting.md#reviewoverdue"
     - alert: CountersignSecretOutdated
       expr: max by (namespace, name) (countersign_outdated_secrets) > 0
       for: 1h
@@ -99,7 +99,7 @@ spec:
         summary: "Release {{ $labels.namespace }}/{{ $labels.name }} has been serving with outdated values of a Secret for an hour"
         description: "The new values need an approval, and the old ones may expire. The warnings of the Release name the Secret and its keys."
         runbook: "kubectl get release {{ $labels.name }} -n {{ $labels.namespace }} -o jsonpath='{.status.warnings}'"
-        runbook_url: "https://github.com/countersign/countersign/blob/main/docs/config.md#notice-an-outdated-secret"
+        runbook_url: "https://github.com/countersign/countersign/blob/main/docs/user-guide/config.md#notice-an-outdated-secret"
     - alert: CountersignObjectMissing
       expr: max by (namespace, name) (countersign_missing_objects) > 0
       for: 2m
@@ -109,7 +109,7 @@ spec:
         summary: "Release {{ $labels.namespace }}/{{ $labels.name }} needs an object that somebody has deleted"
         description: "The active or the previous revision cannot start a Pod without it. The warnings of the Release name the object."
         runbook: "kubectl get release {{ $labels.name }} -n {{ $labels.namespace }} -o jsonpath='{.status.warnings}'"
-        runbook_url: "https://github.com/countersign/countersign/blob/main/docs/releases.md#rename-or-remove-an-object"
+        runbook_url: "https://github.com/countersign/countersign/blob/main/docs/user-guide/releases.md#rename-or-remove-an-object"
     - alert: CountersignBreakGlassUsed
       expr: sum(increase(countersign_break_glass_total[15m])) > 0
       labels:
@@ -118,7 +118,7 @@ spec:
         summary: "Somebody on call promoted a candidate without all approvals"
         description: "The event says who, where and why. Somebody else has to review it."
         runbook: "kubectl get events -A --field-selector reason=BreakGlassUsed"
-        runbook_url: "https://github.com/countersign/countersign/blob/main/docs/policies.md#review-it-afterwards"
+        runbook_url: "https://github.com/countersign/countersign/blob/main/docs/user-guide/policies.md#review-it-afterwards"
   - name: countersign-gate
     rules:
     - alert: CountersignPromotionsStopped
@@ -130,7 +130,7 @@ spec:
         summary: "The operator promotes nothing, because the self-test of the approval gate failed"
         description: "Rollbacks still work. The event GateBroken names a guard that is missing or changed. Find out who changed it, and apply the installation again. The event GateNotVerified names what does not answer."
         runbook: "kubectl get events -n countersign-probe"
-        runbook_url: "https://github.com/countersign/countersign/blob/main/docs/recovery.md#restore-the-admission-policies"
+        runbook_url: "https://github.com/countersign/countersign/blob/main/docs/operations/recovery.md#restore-the-admission-policies"
     - alert: CountersignWebhookDown
       expr: min(countersign_gate_intact{guard="webhook"}) == 0
       for: 2m
@@ -140,7 +140,7 @@ spec:
         summary: "The webhook does not sign"
         description: "While it is down, people cannot change Releases or vote. Rollbacks still work, also by hand."
         runbook: "kubectl get pods -n countersign-system -l app.kubernetes.io/component=webhook"
-        runbook_url: "https://github.com/countersign/countersign/blob/main/docs/recovery.md#restore-the-webhook"
+        runbook_url: "https://github.com/countersign/countersign/blob/main/docs/operations/recovery.md#restore-the-webhook"
     - alert: CountersignWebhookErrors
       expr: sum(rate(countersign_admission_decisions_total{reason="Error"}[5m])) > 0
       for: 5m
@@ -150,7 +150,7 @@ spec:
         summary: "The webhook refuses writes because of internal errors"
         description: "People cannot apply Releases or vote. The log of the webhook says what fails."
         runbook: "kubectl logs -n countersign-system deployment/countersign-webhook --all-pods --since=15m"
-        runbook_url: "https://github.com/countersign/countersign/blob/main/docs/recovery.md#restore-the-webhook"
+        runbook_url: "https://github.com/countersign/countersign/blob/main/docs/operations/recovery.md#restore-the-webhook"
   - name: countersign-operator
     rules:
     - alert: CountersignNoLeader
@@ -162,7 +162,7 @@ spec:
         summary: "No operator is the leader, or Prometheus does not collect its metrics"
         description: "Nobody switches, rolls back or repairs Releases. Active revisions keep serving traffic."
         runbook: "kubectl get pods -n countersign-system -l app.kubernetes.io/component=operator"
-        runbook_url: "https://github.com/countersign/countersign/blob/main/docs/recovery.md#restore-the-operator"
+        runbook_url: "https://github.com/countersign/countersign/blob/main/docs/operations/recovery.md#restore-the-operator"
     - alert: CountersignReconcileErrors
       expr: sum(rate(controller_runtime_reconcile_errors_total{controller="release"}[10m])) > 0.1
       for: 15m
@@ -172,7 +172,7 @@ spec:
         summary: "The operator keeps failing to reconcile a Release"
         description: "The log of the operator says which one and why. The cause can be a quota or another admission policy."
         runbook: "kubectl logs -n countersign-system deployment/countersign-operator --all-pods --since=15m"
-        runbook_url: "https://github.com/countersign/countersign/blob/main/docs/observability.md#logs"
+        runbook_url: "https://github.com/countersign/countersign/blob/main/docs/operations/monitoring.md#logs"
     - alert: CountersignNotificationsDropped
       expr: sum by (reason) (increase(countersign_notifications_dropped_total[15m])) > 0
       labels:
@@ -181,7 +181,7 @@ spec:
         summary: "The operator dropped notifications ({{ $labels.reason }})"
         description: "Receivers missed some notifications. The events of the Releases have the same information. The log of the operator says why."
         runbook: "kubectl logs -n countersign-system deployment/countersign-operator --all-pods --since=30m"
-        runbook_url: "https://github.com/countersign/countersign/blob/main/docs/observability.md#notifications"
+        runbook_url: "https://github.com/countersign/countersign/blob/main/docs/operations/monitoring.md#notifications"
     - alert: CountersignRecordsNearLimit
       expr: max(countersign_audit_usage_ratio) > 0.7
       for: 15m
@@ -191,7 +191,7 @@ spec:
         summary: "The audit records use more than 70% of their size limit"
         description: "At the size limit, the operator drops the oldest records. With a bucket, promotions wait instead. Export the records, and set up or fix the bucket."
         runbook: "kubectl countersign doctor"
-        runbook_url: "https://github.com/countersign/countersign/blob/main/docs/records.md#the-size-limit"
+        runbook_url: "https://github.com/countersign/countersign/blob/main/docs/security/audit-trail.md#the-size-limit"
     - alert: CountersignRecordsNotUploaded
       expr: max(countersign_audit_upload_failing) == 1
       for: 15m
@@ -201,4 +201,4 @@ spec:
         summary: "The operator cannot upload audit records to the bucket"
         description: "The records wait in the cluster. At their size limit, promotions wait too. The log of the operator says why."
         runbook: "kubectl logs -n countersign-system deployment/countersign-operator --all-pods --since=15m"
-        runbook_url: "https://github.com/countersign/countersign/blob/main/docs/records.md#add-a-bucket"
+        runbook_url: "https://github.com/countersign/countersign/blob/main/docs/security/audit-trail.md#add-a-bucket"

@@ -35,7 +35,7 @@ import (
 var Files embed.FS
 
 // InstallAdvice says how to restore a missing object.
-const InstallAdvice = "Install this version of Countersign again (docs/recovery.md)"
+const InstallAdvice = "Install this version of Countersign again (docs/operations/recovery.md)"
 
 // ReplaceAdvice says how to restore a changed object. An installation could leave fields in place that
 // somebody added, so the object has to be deleted first.

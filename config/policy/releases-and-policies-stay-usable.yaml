@@ -63,7 +63,7 @@ spec:
       .namespace(request.?namespace.orValue('')).name(variables.name).check('delete').allowed()
     messageExpression: >-
       'You cannot change ' + variables.changedPruneKeys[0] + ' of ' + request.kind.kind + ' ' + variables.name + ', because you may ' +
-      'not delete it, and another value could make Helm, Argo CD, Flux or kubectl prune it: ask for ClusterRole release-owner'
+      'not delete it, and another value could make Helm, Argo CD, Flux or kubectl prune it: ask for ClusterRole countersign-release-owner'
   - expression: >-
       variables.newOwners == variables.oldOwners ||
       authorizer.group('countersign.dev').resource(request.resource.resource)

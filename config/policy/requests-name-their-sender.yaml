@@ -285,7 +285,7 @@ spec:
       authorizer.group('countersign.dev').resource('releases').namespace(request.namespace).name(variables.name).check('delete').allowed()
     messageExpression: >-
       'You cannot end the protection of Release ' + variables.name + ' (signed in as ' + variables.user + '): ask a person ' +
-      'with ClusterRole release-owner to set countersign.dev/leave with a personal login'
+      'with ClusterRole countersign-release-owner to set countersign.dev/leave with a personal login'
   - expression: >-
       variables.requests.all(k, variables.requested.exists(a, a == k)
       ? !((k + '-by') in variables.newAnnotations) || variables.identified &&

@@ -30,7 +30,7 @@ spec:
   - name: user
     expression: request.userInfo.username
   # The entries of userInfo.extra that prove a personal login, with the beginning of their values. The
-  # flag --logins sets the same list for the webhook and the self-test (docs/identity.md). The entry
+  # flag --logins sets the same list for the webhook and the self-test (docs/security/authentication.md). The entry
   # impersonation accepts the requests of an access proxy, which have no credential ID.
   - name: logins
     expression: '{"authentication.kubernetes.io/credential-id":"JTI=","countersign.dev/login":""}'
@@ -39,7 +39,7 @@ spec:
       variables.logins.filter(k, request.userInfo.?extra[?k].orValue([]).exists(v, v.startsWith(variables.logins[k]))).size() > 0 ||
       'impersonation' in variables.logins && request.userInfo.?extra[?'authentication.kubernetes.io/credential-id'].orValue([]).size() == 0
   # The usernames of people, and the exceptions. The flags --people and --programs set the same
-  # patterns for the operator and the webhook (docs/identity.md).
+  # patterns for the operator and the webhook (docs/security/authentication.md).
   - name: people
     expression: r'([^:/@]+:)?[^:/@]+@[^:/@]+'
   - name: programs
@@ -285,7 +285,7 @@ spec:
       !variables.revisionChanged || variables.user.startsWith('system:') || variables.identified
     messageExpression: >-
       'You cannot change Release ' + variables.name + ', because the request of ' + variables.user +
-      ' has no credential ID: do not use --as. If you do not use it, ask the platform team to set up your login (docs/identity.md)'
+      ' has no credential ID: do not use --as. If you do not use it, ask the platform team to set up your login (docs/security/authentication.md)'
   - expression: >-
       !variables.revisionChanged || variables.restores || (variables.newAuthors.exists(a, a == variables.user) &&
       variables.newAuthors.all(a, a == variables.user || a == 'system:certificate' || variables.oldAuthors.exists(b, b == a)) &&

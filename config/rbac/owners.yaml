@@ -6,7 +6,7 @@
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
-  name: policy-owner
+  name: countersign-policy-owner
 rules:
 - apiGroups: [countersign.dev]
   resources: [approvalpolicies, checktemplates]
@@ -17,7 +17,7 @@ rules:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
-  name: release-owner
+  name: countersign-release-owner
 rules:
 - apiGroups: [countersign.dev]
   resources: [releases]

@@ -7,7 +7,7 @@
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
-  name: release-author
+  name: countersign-release-author
   labels:
     rbac.authorization.k8s.io/aggregate-to-edit: "true"
     rbac.authorization.k8s.io/aggregate-to-admin: "true"
@@ -25,7 +25,7 @@ rules:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
-  name: release-approver
+  name: countersign-release-approver
 rules:
 # This role allows people to approve for policy rules with approvers: RBAC. To allow only some rules,
 # create a role with resourceNames: [<policy>.<rule>].
@@ -50,7 +50,7 @@ rules:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
-  name: release-viewer
+  name: countersign-release-viewer
   labels:
     rbac.authorization.k8s.io/aggregate-to-view: "true"
 rules:
@@ -63,7 +63,7 @@ rules:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
-  name: policy-viewer
+  name: countersign-policy-viewer
 rules:
 - apiGroups: [countersign.dev]
   resources: [approvalpolicies, checktemplates]
@@ -77,7 +77,7 @@ rules:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
-  name: release-auditor
+  name: countersign-release-auditor
 rules:
 - apiGroups: [countersign.dev]
   resources: [auditrecords]
@@ -88,7 +88,7 @@ rules:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
-  name: auditor
+  name: countersign-auditor
 rules:
 - apiGroups: [countersign.dev]
   resources: [releases, approvalpolicies, auditrecords, checktemplates]

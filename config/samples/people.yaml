@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 
 # The roles of people in namespace shop. The groups have the names that the API server uses.
-# Kubernetes' role edit includes release-author, and developers need to update the Services that
+# Kubernetes' role edit includes countersign-release-author, and developers need to update the Services that
 # their Releases name.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
@@ -26,7 +26,7 @@ metadata:
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
-  name: release-approver
+  name: countersign-release-approver
 subjects:
 - apiGroup: rbac.authorization.k8s.io
   kind: Group
@@ -45,7 +45,7 @@ metadata:
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
-  name: release-approver
+  name: countersign-release-approver
 subjects:
 - apiGroup: rbac.authorization.k8s.io
   kind: Group
@@ -74,7 +74,7 @@ metadata:
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
-  name: release-viewer
+  name: countersign-release-viewer
 subjects:
 - apiGroup: rbac.authorization.k8s.io
   kind: Group

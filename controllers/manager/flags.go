@@ -99,10 +99,10 @@ func (o *Options) BindFlags(flags *flag.FlagSet) {
 	// Which users are people.
 	flags.StringVar(&o.logins, "logins", identity.DefaultLogins,
 		"entries in the extra information of a user that prove a personal login, with the beginning of their values; "+
-			"the admission policies must have the same list (docs/identity.md)")
+			"the admission policies must have the same list (docs/security/authentication.md)")
 	flags.StringVar(&o.people, "people", identity.DefaultPeople,
 		"regular expression for the whole usernames of people; all other users are programs; "+
-			"the admission policies must have the same (docs/identity.md)")
+			"the admission policies must have the same (docs/security/authentication.md)")
 	flags.StringVar(&o.programs, "programs", "",
 		"regular expression for the whole usernames of programs that --people also matches; "+
 			"the admission policies must have the same")

@@ -27,7 +27,7 @@ func Events() []effect.Explanation {
 			Reason: eventBroken,
 			Means: "Part of the approval gate failed the self-test, so all promotions are stopped. " +
 				"Rollbacks still work. The message names the part.",
-			Next: "Apply the installation again to restore that part, and find out who changed it. For details, see docs/recovery.md.",
+			Next: "Apply the installation again to restore that part, and find out who changed it. For details, see docs/operations/recovery.md.",
 		},
 		{
 			Reason: eventUnverified,

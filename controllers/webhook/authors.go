@@ -35,7 +35,7 @@ func (w *Webhook) checkSpec(_ context.Context, r *request) error {
 	}
 	if !r.provesSender() {
 		return refuse("Credential", "You cannot change Release %s: the request does not prove who sent it.\n"+
-			"Do not use --as. If you do not use it, ask the platform team to accept the login of %s (docs/identity.md).",
+			"Do not use --as. If you do not use it, ask the platform team to accept the login of %s (docs/security/authentication.md).",
 			r.new.Name, r.user)
 	}
 	if r.new.Name == "" {

@@ -69,7 +69,7 @@ func (w *Webhook) checkRestorer(ctx context.Context, r *request) (isTrusted bool
 		return isTrusted, nil
 	}
 	return false, refuse("Restorer", "Only cluster administrators and trusted programs can restore a Release.\n"+
-		"To trust %s, add it with RestoreBackups to spec.trustedAutomation of each ApprovalPolicy of namespace %s (docs/recovery.md).",
+		"To trust %s, add it with RestoreBackups to spec.trustedAutomation of each ApprovalPolicy of namespace %s (docs/operations/recovery.md).",
 		r.user, r.new.Namespace)
 }
 

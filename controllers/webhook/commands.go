@@ -143,7 +143,7 @@ func (r *request) warnOfRollbackRisks() {
 		}
 	}
 	for _, old := range ptr.Deref(target, v1alpha2.RevisionStatus{}).Config {
-		hasOtherValues := func(c v1alpha2.ConfigCopy) bool {
+		hasOtherValues := func(c v1alpha2.ConfigSnapshot) bool {
 			return c.Kind == old.Kind && c.Name == old.Name && c.Hash != old.Hash
 		}
 		if old.Kind == v1alpha2.Secret && !old.Rotates && slices.ContainsFunc(status.Active.Config, hasOtherValues) {
@@ -168,7 +168,7 @@ func (w *Webhook) warnIfOperatorIsDown(ctx context.Context, r *request) {
 	}
 	if w.Now().Sub(lease.Spec.RenewTime.Time) > maxLeaseAge {
 		r.warn("The operator is not running, so nothing happens until the platform team starts it. " +
-			"To roll back meanwhile: docs/recovery.md, Roll back without the operator")
+			"To roll back meanwhile: docs/operations/recovery.md, Roll back without the operator")
 	}
 }
 

@@ -27,7 +27,7 @@ func TestSlowReadsDoNotFailTheCreationOfARelease(t *testing.T) {
 	rel := manifest()
 	rel.Spec.Template = corev1.PodTemplateSpec{}
 	rel.Spec.Workloads = []v1alpha2.WorkloadRef{{Name: "shop"}, {Name: "mail", Strategy: v1alpha2.InPlace}}
-	rel.Spec.PrePromotionJobs = []v1alpha2.Step{{Name: "migrate", Args: []string{"migrate"}}}
+	rel.Spec.PrePromotionJobs = []v1alpha2.PrePromotionJob{{Name: "migrate", Args: []string{"migrate"}}}
 	raw, err := json.Marshal(rel)
 	if err != nil {
 		t.Fatal(err)

@@ -105,7 +105,7 @@ func describeStart(rel *v1alpha2.Release, policies []approval.Policy) string {
 func describeRestoredConfig(active *v1alpha2.ActiveStatus, target *v1alpha2.RevisionStatus) string {
 	var names []string
 	for _, earlier := range target.Config {
-		hasOtherData := func(now v1alpha2.ConfigCopy) bool {
+		hasOtherData := func(now v1alpha2.ConfigSnapshot) bool {
 			return now.Original() == earlier.Original() && now.Hash != earlier.Hash
 		}
 		if slices.ContainsFunc(active.Config, hasOtherData) {
@@ -168,12 +168,12 @@ func (w *ConfigWebhook) warnIfDataIsNotServing(ctx context.Context, req admissio
 	}
 	dataHash, _ := configcopy.NewHasher(key).Of(sent) // an empty hash matches no revision
 	ref := v1alpha2.ConfigRef{Kind: v1alpha2.ConfigKind(req.Kind.Kind), Name: req.Name}
-	isThisObject := func(c v1alpha2.ConfigCopy) bool {
+	isThisObject := func(c v1alpha2.ConfigSnapshot) bool {
 		mayBeRotation := c.Rotates && (!byPerson || !dataChanged)
 		return c.Original() == ref && !mayBeRotation
 	}
 	hasData := func(revision *v1alpha2.RevisionStatus) bool {
-		return slices.ContainsFunc(revision.Config, func(c v1alpha2.ConfigCopy) bool { return isThisObject(c) && c.Hash == dataHash })
+		return slices.ContainsFunc(revision.Config, func(c v1alpha2.ConfigSnapshot) bool { return isThisObject(c) && c.Hash == dataHash })
 	}
 
 	ctx, cancel := forOptionalReads(ctx, apiServerTimeout/2)

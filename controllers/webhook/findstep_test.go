@@ -71,7 +71,7 @@ func releaseWithHooks(name string, hooks ...string) *v1alpha2.Release {
 	rel := &v1alpha2.Release{}
 	rel.Name = name
 	for i, hook := range hooks {
-		rel.Spec.PrePromotionJobs = append(rel.Spec.PrePromotionJobs, v1alpha2.Step{Name: fmt.Sprint("step", i), JobRef: &v1alpha2.HookRef{Name: hook}})
+		rel.Spec.PrePromotionJobs = append(rel.Spec.PrePromotionJobs, v1alpha2.PrePromotionJob{Name: fmt.Sprint("step", i), JobRef: &v1alpha2.HookRef{Name: hook}})
 	}
 	return rel
 }

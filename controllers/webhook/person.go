@@ -24,12 +24,12 @@ func (r *request) checkPerson(verb string) error {
 		return refuse("Username", "You cannot %s, because your username has unsupported characters.\n"+usernameAdvice, verb, r.user)
 	case !r.people.IsPerson(r.user):
 		return refuse("Bot", "Only people can %s.\n"+
-			"%s is not a person in this cluster. If you are one, ask the platform team to set the chart value people (docs/identity.md).",
+			"%s is not a person in this cluster. If you are one, ask the platform team to set the chart value people (docs/security/authentication.md).",
 			verb, r.user)
 	case !r.logins.ProvePersonalLogin(r.req.UserInfo.Extra):
 		return refuse("Credential", "You cannot %s: the request does not prove that %s signed in personally.\n"+
 			"Do not use --as. If you do not use it, your login lacks %s. "+
-			"Ask the platform team for a login that can vote (docs/identity.md).",
+			"Ask the platform team for a login that can vote (docs/security/authentication.md).",
 			verb, r.user, r.logins.DescribeAccepted())
 	}
 	return nil

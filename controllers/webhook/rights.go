@@ -147,7 +147,7 @@ func (w *Webhook) checkOnlyVotesOrMayUpdate(ctx context.Context, r *request) err
 			r.new.Name, r.explainVoteSyntax())
 	}
 	return refuse("Role", "You may only vote on Release %s and pause it, not change it.\n"+
-		"To change it, ask for: kubectl create rolebinding release-authors -n %s --clusterrole=release-author --user=%s",
+		"To change it, ask for: kubectl create rolebinding release-authors -n %s --clusterrole=countersign-release-author --user=%s",
 		r.new.Name, r.new.Namespace, r.user)
 }
 

@@ -183,7 +183,7 @@ func (w *Webhook) checkHooks(ctx context.Context, r *request) error {
 // checkStepContainers refuses a command that could run in several containers. Naming the container is right for each version of the
 // Deployment, so it makes no difference whether the tool changes that Deployment later. A rollback to an earlier spec always works.
 func (w *Webhook) checkStepContainers(ctx context.Context, r *request) error {
-	needsDefault := func(step v1alpha2.Step) bool { return step.IsCommand() && step.Container == "" }
+	needsDefault := func(step v1alpha2.PrePromotionJob) bool { return step.IsCommand() && step.Container == "" }
 	if !r.revisionChanged || !slices.ContainsFunc(r.new.Spec.PrePromotionJobs, needsDefault) {
 		return nil
 	}
@@ -195,7 +195,7 @@ func (w *Webhook) checkStepContainers(ctx context.Context, r *request) error {
 
 	spec := inlineSpec(r.new)
 	deployments := slices.DeleteFunc(r.new.References(), func(ref v1alpha2.WorkloadSpec) bool {
-		runsStep := func(step v1alpha2.Step) bool {
+		runsStep := func(step v1alpha2.PrePromotionJob) bool {
 			return needsDefault(step) && stepjob.Workload(spec, &step) == spec.Workload(ref.Name)
 		}
 		return !slices.ContainsFunc(r.new.Spec.PrePromotionJobs, runsStep)

@@ -70,7 +70,7 @@ type archivedFormat struct {
 }
 
 type archivedStep struct {
-	v1alpha2.Step
+	v1alpha2.PrePromotionJob
 	archivedTarget
 }
 
@@ -89,7 +89,7 @@ func (old *archivedFormat) convertSpec(into *Settings) {
 	for _, step := range old.Spec.Steps {
 		step.JobRef = step.WorkloadRef
 		step.Workload = step.Worker
-		into.PrePromotionJobs = append(into.PrePromotionJobs, step.Step)
+		into.PrePromotionJobs = append(into.PrePromotionJobs, step.PrePromotionJob)
 	}
 	if checks := old.Spec.Checks; checks != nil {
 		into.Checks = &v1alpha2.Checks{PrePromotion: convertChecks(checks.PrePromotion), PostPromotion: convertChecks(checks.PostPromotion)}

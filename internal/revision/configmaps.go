@@ -16,7 +16,7 @@ import (
 
 // ChangedConfigMaps returns the ConfigMaps of rev, and of the revision that it adopted, whose data base does not have under
 // the same name. Both revisions can be nil.
-func ChangedConfigMaps(base, rev *Revision) (changed []v1alpha2.ConfigCopy) {
+func ChangedConfigMaps(base, rev *Revision) (changed []v1alpha2.ConfigSnapshot) {
 	if rev == nil {
 		return nil
 	}
@@ -32,7 +32,7 @@ func ChangedConfigMaps(base, rev *Revision) (changed []v1alpha2.ConfigCopy) {
 }
 
 // ConfigMapsToCompare returns the ConfigMaps whose data Diff needs, from both revisions. before can be nil.
-func ConfigMapsToCompare(before, after *Revision) []v1alpha2.ConfigCopy {
+func ConfigMapsToCompare(before, after *Revision) []v1alpha2.ConfigSnapshot {
 	if before != nil {
 		before = &Revision{Config: before.Config} // without the revision that it adopted
 	}

@@ -268,7 +268,7 @@ func (r *Revision) workloadFields(workload *v1alpha2.Workload) map[string]any {
 }
 
 // stepFields returns the fields of a step. A command has no template of its own, so it shows the container in which it runs.
-func (r *Revision) stepFields(step *v1alpha2.Step) map[string]any {
+func (r *Revision) stepFields(step *v1alpha2.PrePromotionJob) map[string]any {
 	fields := inlineField(fieldsExcept(step, "name"), "job")
 	workload := stepjob.Workload(r.ResolvedSpec(), step)
 	if workload == nil {
@@ -292,7 +292,7 @@ func (r *Revision) digestsByTag() map[string]any {
 }
 
 // configFields returns the fields of a copy, with the data of a ConfigMap or the keys of a Secret.
-func (r *Revision) configFields(c v1alpha2.ConfigCopy, data ConfigMaps) map[string]any {
+func (r *Revision) configFields(c v1alpha2.ConfigSnapshot, data ConfigMaps) map[string]any {
 	fields := fieldsExcept(c, "kind", "name", "copy")
 	if configMap := data[c.Hash]; configMap != nil {
 		fields["data"] = configMap.Data
@@ -325,7 +325,7 @@ func (r *Revision) remainingFields() map[string]any {
 	if len(unusedHooks) > 0 {
 		fields["hooks"] = unusedHooks
 	}
-	isWithoutHook := func(step v1alpha2.Step) bool { return !slices.Contains(stepNames, step.Name) }
+	isWithoutHook := func(step v1alpha2.PrePromotionJob) bool { return !slices.Contains(stepNames, step.Name) }
 	for _, step := range r.Spec.PrePromotionJobs {
 		if isWithoutHook(step) {
 			fields["step "+step.Name+", whose hook has not arrived"] = step

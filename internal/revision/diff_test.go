@@ -25,8 +25,8 @@ func podWith(image string) corev1.PodTemplateSpec {
 	return corev1.PodTemplateSpec{Spec: corev1.PodSpec{Containers: []corev1.Container{{Name: "app", Image: image}}}}
 }
 
-func stepWith(name, image string) v1alpha2.Step {
-	return v1alpha2.Step{Name: name, Job: v1alpha2.StepJob{Template: runtime.RawExtension{Raw: []byte(`{"spec":{"containers":[{"name":"app","image":"` + image + `"}]}}`)}}}
+func stepWith(name, image string) v1alpha2.PrePromotionJob {
+	return v1alpha2.PrePromotionJob{Name: name, Job: v1alpha2.JobSpec{Template: runtime.RawExtension{Raw: []byte(`{"spec":{"containers":[{"name":"app","image":"` + image + `"}]}}`)}}}
 }
 
 // everything returns a revision with one thing of each kind.
@@ -34,14 +34,14 @@ func everything() *Revision {
 	r := &Revision{
 		Kind: kind, Owner: Owner{"cluster", "prod", "shop", "uid"}, Number: 1, SpecHash: "spec",
 		Spec: Settings{
-			Services: []v1alpha2.ServiceRef{{Name: "shop"}}, PrePromotionJobs: []v1alpha2.Step{stepWith("migrate", "db:1"), stepWith("seed", "db:1")},
+			Services: []v1alpha2.ServiceRef{{Name: "shop"}}, PrePromotionJobs: []v1alpha2.PrePromotionJob{stepWith("migrate", "db:1"), stepWith("seed", "db:1")},
 			Checks: &v1alpha2.Checks{PrePromotion: []v1alpha2.Check{{Name: "smoke", PeriodSeconds: 1}}},
 		},
 		Workloads: []v1alpha2.Workload{
 			{Kind: v1alpha2.Deployment, Strategy: v1alpha2.BlueGreen, Name: "shop", Template: podWith("app:v1@sha256:1")}, {Kind: v1alpha2.Deployment, Strategy: v1alpha2.InPlace, Name: "mail", Template: podWith("app:v1")}, {Kind: v1alpha2.CronJobKind, Strategy: v1alpha2.InPlace, Name: "invoices"},
 		},
 		Services: []Service{{Name: "shop", Ports: []corev1.ServicePort{{Name: "http", Port: 80}}}},
-		Config:   []v1alpha2.ConfigCopy{{Kind: v1alpha2.ConfigMap, Name: "log", Copy: "shop-log-1", Hash: "info"}, {Kind: v1alpha2.Secret, Name: "key", Copy: "shop-key-1", Hash: "hmac:1"}},
+		Config:   []v1alpha2.ConfigSnapshot{{Kind: v1alpha2.ConfigMap, Name: "log", Copy: "shop-log-1", Hash: "info"}, {Kind: v1alpha2.Secret, Name: "key", Copy: "shop-key-1", Hash: "hmac:1"}},
 		Images:   []string{"app:v1@sha256:1"},
 		Sources:  []v1alpha2.Source{{Hash: "source"}},
 	}
@@ -107,7 +107,7 @@ func TestDiff(t *testing.T) {
 func TestDiffShowsAllOfWhatRanBeforeAnAdoption(t *testing.T) {
 	b := everything()
 	b.Adopted = everything()
-	b.Adopted.Config = append(b.Adopted.Config, v1alpha2.ConfigCopy{Kind: v1alpha2.ConfigMap, Name: "legacy", Hash: "debug"})
+	b.Adopted.Config = append(b.Adopted.Config, v1alpha2.ConfigSnapshot{Kind: v1alpha2.ConfigMap, Name: "legacy", Hash: "debug"})
 	b.Adopted.Workloads[0].Template = podWith("app:v0")
 	text := strings.Join(Lines(Diff(nil, b, levels)), "\n")
 	for _, want := range []string{
@@ -189,7 +189,7 @@ func TestAGeneratedConfigMapIsComparedWithTheOneThatItReplaces(t *testing.T) {
 			volume, _, _ := strings.Cut(name, "-")
 			source := &corev1.ConfigMapVolumeSource{LocalObjectReference: corev1.LocalObjectReference{Name: "copy-" + name}}
 			pod.Volumes = append(pod.Volumes, corev1.Volume{Name: volume, VolumeSource: corev1.VolumeSource{ConfigMap: source}})
-			r.Config = append(r.Config, v1alpha2.ConfigCopy{Kind: v1alpha2.ConfigMap, Name: name, Copy: "copy-" + name, Hash: name})
+			r.Config = append(r.Config, v1alpha2.ConfigSnapshot{Kind: v1alpha2.ConfigMap, Name: name, Copy: "copy-" + name, Hash: name})
 		}
 		return r
 	}

@@ -19,7 +19,7 @@ func hashed() *Revision {
 			{ConfigRef: v1alpha2.ConfigRef{Kind: v1alpha2.CronJobKind, Name: "invoices"}, Hash: "c"},
 		},
 		Services: []Service{{Name: "shop", PortsHash: "p"}, {Name: "admin"}},
-		Config: []v1alpha2.ConfigCopy{
+		Config: []v1alpha2.ConfigSnapshot{
 			{Kind: v1alpha2.ConfigMap, Name: "größe \"1\"\n", Copy: "m", Hash: "1", Absent: true},
 			{Kind: v1alpha2.Secret, Name: "tls", Copy: "s", Hash: "2", Rotates: true},
 		},

@@ -55,9 +55,9 @@ type Revision struct {
 	// RemovedServices names the Services that the promotion stops protecting, sorted. They include Services that a rollback has left.
 	RemovedServices []string `json:"removedServices,omitempty"`
 	// Hooks has the content of the hook Jobs that the steps name, by the name in their jobRef.
-	Hooks map[string]v1alpha2.StepJob `json:"hooks,omitempty"`
+	Hooks map[string]v1alpha2.JobSpec `json:"hooks,omitempty"`
 	// Config are the ConfigMaps and Secrets that the operator copies.
-	Config []v1alpha2.ConfigCopy `json:"config"`
+	Config []v1alpha2.ConfigSnapshot `json:"config"`
 	// SecretKeys has a keyed hash of each value, by the name of the Secret and the key. So approvers see which keys
 	// change, without the right to read Secrets. It lacks a Secret with more than about 200 keys.
 	SecretKeys map[string]map[string]string `json:"secretKeys,omitempty"`
@@ -116,7 +116,7 @@ type Service struct {
 type Objects struct {
 	Sources  []v1alpha2.Source
 	Services []Service
-	Config   []v1alpha2.ConfigCopy
+	Config   []v1alpha2.ConfigSnapshot
 }
 
 // New returns the revision of a spec. specHash is the digest.SpecHash of what people wrote.
@@ -136,7 +136,7 @@ func New(owner Owner, spec resolved.Spec, specHash string, objects Objects) Revi
 	for _, use := range spec.Written.HookUses() {
 		if hook, hasArrived := spec.Hooks[use.JobRef.Name]; hasArrived {
 			if r.Hooks == nil {
-				r.Hooks = map[string]v1alpha2.StepJob{}
+				r.Hooks = map[string]v1alpha2.JobSpec{}
 			}
 			r.Hooks[use.JobRef.Name] = hook
 		}
@@ -206,7 +206,7 @@ func (r *Revision) Version() string {
 }
 
 // Steps returns the steps that run, with the content of their hooks.
-func (r *Revision) Steps() []v1alpha2.Step { return r.ResolvedSpec().Steps() }
+func (r *Revision) Steps() []v1alpha2.PrePromotionJob { return r.ResolvedSpec().Steps() }
 
 // InPlace returns the workloads that the operator updates after the promotion.
 func (r *Revision) InPlace() []v1alpha2.Workload {

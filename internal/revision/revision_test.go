@@ -26,7 +26,7 @@ func shop() *revision.Revision {
 		Volumes:    []corev1.Volume{{Name: "v", VolumeSource: corev1.VolumeSource{Secret: &corev1.SecretVolumeSource{SecretName: "password"}}}},
 	}
 	spec := v1alpha2.ReleaseSpec{Template: corev1.PodTemplateSpec{Spec: pod}, Services: []v1alpha2.ServiceRef{{Name: "shop"}}}
-	config := []v1alpha2.ConfigCopy{{Kind: v1alpha2.Secret, Name: "password", Copy: "copy-of-password", Hash: "h"}}
+	config := []v1alpha2.ConfigSnapshot{{Kind: v1alpha2.Secret, Name: "password", Copy: "copy-of-password", Hash: "h"}}
 	r := revision.New(revision.Owner{Cluster: "c", Namespace: "prod", Name: "shop", UID: "u"}, resolved.From(&v1alpha2.Release{ObjectMeta: metav1.ObjectMeta{Name: "shop"}, Spec: spec}, resolved.Objects{}), "s", revision.Objects{Config: config})
 	r.Images = []string{"shop:v1@sha256:1"}
 	return &r

@@ -111,7 +111,7 @@ func (w *model) readArrived(s *world.World) {
 	a.Config, a.Missing = w.resolve(spec)
 	for _, was := range cmp.Or(s.StoredRevision(w.rel.Status.AdoptedDigest), &revision.Stored{}).Config {
 		ref := v1alpha2.ConfigRef{Kind: was.Kind, Name: was.Name}
-		if i := slices.IndexFunc(a.Config, func(c v1alpha2.ConfigCopy) bool { return c.Kind == was.Kind && c.Name == was.Name }); i >= 0 {
+		if i := slices.IndexFunc(a.Config, func(c v1alpha2.ConfigSnapshot) bool { return c.Kind == was.Kind && c.Name == was.Name }); i >= 0 {
 			if a.Config[i], a.Missing = was, nil; w.config[ref] == "" {
 				a.CopiesOfDeletedOriginals = append(a.CopiesOfDeletedOriginals, was)
 			}

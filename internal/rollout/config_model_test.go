@@ -58,7 +58,7 @@ func (w *model) readConfig(s *world.World) {
 }
 
 // resolve resolves the references of a spec as package observe does.
-func (w *model) resolve(spec resolved.Spec) (wanted []v1alpha2.ConfigCopy, missing []string) {
+func (w *model) resolve(spec resolved.Spec) (wanted []v1alpha2.ConfigSnapshot, missing []string) {
 	sources, _ := configcopy.Split(spec)
 	found := map[v1alpha2.ConfigRef]configcopy.Found{}
 	for _, source := range sources {
@@ -100,7 +100,7 @@ func (w *model) writeConfig(a effect.Action) bool {
 // unless a copy was changed.
 func (w *model) mayDrop(s world.World, d effect.Decision, a effect.Delete) {
 	w.t.Helper()
-	var revisions []v1alpha2.ConfigCopy
+	var revisions []v1alpha2.ConfigSnapshot
 	if d.Status.Active != nil && s.Release.DeletionTimestamp == nil {
 		revisions = append(revisions, d.Status.Active.Config...)
 	}

@@ -474,7 +474,7 @@ func TestConfigFaults(t *testing.T) {
 // A recorded revision keeps its copies even if no template refers to them. The operator
 // never touches a foreign object.
 func TestCopiesOnRecordAreKept(t *testing.T) {
-	config := []v1alpha2.ConfigCopy{{Kind: v1alpha2.ConfigMap, Name: "settings", Copy: "copy", Hash: "sha256:s1"}}
+	config := []v1alpha2.ConfigSnapshot{{Kind: v1alpha2.ConfigMap, Name: "settings", Copy: "copy", Hash: "sha256:s1"}}
 	revision := v1alpha2.RevisionStatus{Color: blue, Digest: "sha256:x", Config: config}
 	rows := map[string]func(*world.World){
 		"nothing":       func(*world.World) {},

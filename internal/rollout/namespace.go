@@ -47,7 +47,7 @@ func withoutUnprotectedPods(in *world.World, d effect.Decision) effect.Decision 
 func (i *inspection) findNamespaceFaults() {
 	owner := configcopy.Owner{Namespace: i.in.Release.Namespace, Name: i.in.Release.Name, UID: string(i.in.Release.UID)}
 	untrusted := i.in.Namespace.UntrustedNames
-	hasUntrustedName := func(c v1alpha2.ConfigCopy) bool {
+	hasUntrustedName := func(c v1alpha2.ConfigSnapshot) bool {
 		if !slices.Contains(untrusted, c.Copy) {
 			return false
 		}

@@ -157,7 +157,7 @@ func (n node) list(path string, v []any) string {
 
 // kubectl explain reads the schema, so each field that a page or an integration names must be in it.
 func TestTheSchemaDescribesEachFieldOfTheStatusThatOthersUse(t *testing.T) {
-	pages, _ := filepath.Glob("../../docs/*.md")
+	pages, _ := filepath.Glob("../../docs/*/*.md")
 	tools, _ := filepath.Glob("../../config/gitops/*/*")
 	ofOtherKinds := []string{"availableReplicas", "updatedReplicas", "containerStatuses", "storedVersions"}
 	field, index, seen := regexp.MustCompile(`\bstatus((?:\.[a-z][a-zA-Z]*|\[[^\]]*\])+)`), regexp.MustCompile(`\[[^\]]*\]`), 0

@@ -21,10 +21,10 @@ import (
 	"github.com/countersign/countersign/internal/workload/mirror"
 )
 
-func stepsNamed(names ...string) (steps []v1alpha2.Step) {
+func stepsNamed(names ...string) (steps []v1alpha2.PrePromotionJob) {
 	raw := `{"spec":{"containers":[{"name":"step","image":"` + template("tool").Spec.Containers[0].Image + `"}]}}`
 	for _, name := range names {
-		steps = append(steps, v1alpha2.Step{Name: name, Job: v1alpha2.StepJob{Template: runtime.RawExtension{Raw: []byte(raw)}, TimeoutSeconds: 7200}})
+		steps = append(steps, v1alpha2.PrePromotionJob{Name: name, Job: v1alpha2.JobSpec{Template: runtime.RawExtension{Raw: []byte(raw)}, TimeoutSeconds: 7200}})
 	}
 	return steps
 }
@@ -453,7 +453,7 @@ func TestRollbackDuringAStep(t *testing.T) {
 // The init container of the application waits for a schema that only the step creates.
 func TestAStepWaitsInAnInitContainer(t *testing.T) {
 	w := migrating(t, func(w *model) {
-		w.rel.Spec.PrePromotionJobs = []v1alpha2.Step{{Name: "migrate", Args: []string{"migrate"}}}
+		w.rel.Spec.PrePromotionJobs = []v1alpha2.PrePromotionJob{{Name: "migrate", Args: []string{"migrate"}}}
 	})
 	w.runningStep().InitContainer = "wait-for-schema"
 	w.pass(time.Minute)

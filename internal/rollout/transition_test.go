@@ -189,13 +189,13 @@ func (w *model) picture() string {
 
 // TestTransitionsAreDocumented: the page lists exactly the fields that need no approval.
 func TestTransitionsAreDocumented(t *testing.T) {
-	raw, err := os.ReadFile("../../docs/releases.md")
+	raw, err := os.ReadFile("../../docs/user-guide/releases.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 	for name, tr := range transitions() {
 		if listed := strings.Contains(string(raw), "\n| `"+name+"` | "); listed == tr.revision {
-			t.Errorf("field %s: needs approval: %t, but docs/releases.md lists it as needing none: %t", name, tr.revision, listed)
+			t.Errorf("field %s: needs approval: %t, but docs/user-guide/releases.md lists it as needing none: %t", name, tr.revision, listed)
 		}
 	}
 }

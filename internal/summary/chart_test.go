@@ -39,10 +39,10 @@ func TestAJobFromAnEarlierUpgradeGetsAWarning(t *testing.T) {
 	withImages := func(ofWorkload, ofJob string) *revision.Revision {
 		content := routed("shop=shop")
 		content.Workloads[0].Template.Spec.Containers = []corev1.Container{{Name: "app", Image: ofWorkload}}
-		content.Spec.PrePromotionJobs = []v1alpha2.Step{{Name: "migrate", JobRef: &v1alpha2.HookRef{Name: "migrate"}}}
-		var job v1alpha2.StepJob
+		content.Spec.PrePromotionJobs = []v1alpha2.PrePromotionJob{{Name: "migrate", JobRef: &v1alpha2.HookRef{Name: "migrate"}}}
+		var job v1alpha2.JobSpec
 		job.Template.Raw = []byte(`{"spec":{"containers":[{"name":"migrate","image":"` + ofJob + `"}]}}`)
-		content.Hooks = map[string]v1alpha2.StepJob{"migrate": job}
+		content.Hooks = map[string]v1alpha2.JobSpec{"migrate": job}
 		return content
 	}
 	const warning = "Runs a Job with image shop:v3, although the workloads have another version of that image"

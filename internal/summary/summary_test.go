@@ -48,12 +48,12 @@ func newShop(data revision.ConfigMaps, version string) shop {
 	s := shop{data: data, Revision: &revision.Revision{
 		Owner:      revision.Owner{Name: "shop"},
 		Workloads:  []v1alpha2.Workload{{Kind: v1alpha2.Deployment, Strategy: v1alpha2.BlueGreen, Name: "shop", Template: pod()}, {Kind: v1alpha2.Deployment, Strategy: v1alpha2.InPlace, Name: "mail", Template: pod()}},
-		Config:     []v1alpha2.ConfigCopy{{Kind: v1alpha2.ConfigMap, Name: "conf", Copy: "c"}, {Kind: v1alpha2.Secret, Name: "db", Copy: "s", Hash: "1"}},
+		Config:     []v1alpha2.ConfigSnapshot{{Kind: v1alpha2.ConfigMap, Name: "conf", Copy: "c"}, {Kind: v1alpha2.Secret, Name: "db", Copy: "s", Hash: "1"}},
 		SecretKeys: map[string]map[string]string{"db": {"password": "hash 1"}},
 		Images:     []string{"registry.example.com/shop:" + version + fmt.Sprintf("@sha256:%x", sha256.Sum256([]byte(version)))},
 		Spec: revision.Settings{
 			ObservationSeconds: 600,
-			PrePromotionJobs:   []v1alpha2.Step{{Name: "migrate", Args: []string{"migrate"}}},
+			PrePromotionJobs:   []v1alpha2.PrePromotionJob{{Name: "migrate", Args: []string{"migrate"}}},
 			Checks:             &v1alpha2.Checks{PostPromotion: []v1alpha2.Check{{Name: "live", HTTP: &v1alpha2.HTTPCheck{Path: "/healthz"}}}},
 		},
 	}}
@@ -149,7 +149,7 @@ func TestWarnings(t *testing.T) {
 			s.pod().Volumes = append(s.pod().Volumes, corev1.Volume{Name: "node", VolumeSource: source})
 		},
 		"Runs the new step purge before the switch. A rollback does not undo it": func(s shop) {
-			s.Spec.PrePromotionJobs = append(s.Spec.PrePromotionJobs, v1alpha2.Step{Name: "purge", Args: []string{"purge"}})
+			s.Spec.PrePromotionJobs = append(s.Spec.PrePromotionJobs, v1alpha2.PrePromotionJob{Name: "purge", Args: []string{"purge"}})
 		},
 		"Changes the step migrate, which runs before the switch. A rollback does not undo it": func(s shop) { s.Spec.PrePromotionJobs[0].Args[0] = "drop" },
 		"Removes the check live": func(s shop) { s.Spec.Checks = nil },

@@ -12,7 +12,7 @@ import (
 // stepPhases returns a phase RunningJobs for each step that has just ended.
 func stepPhases(before, now *v1alpha2.ReleaseStatus) (phases []revisionPhase) {
 	for _, step := range now.PrePromotionJobs {
-		endedBefore := slices.ContainsFunc(before.PrePromotionJobs, func(s v1alpha2.StepStatus) bool {
+		endedBefore := slices.ContainsFunc(before.PrePromotionJobs, func(s v1alpha2.PrePromotionJobStatus) bool {
 			return s.Job.Name == step.Job.Name && s.CompletionTime != nil
 		})
 		if step.CompletionTime == nil || endedBefore {
@@ -24,7 +24,7 @@ func stepPhases(before, now *v1alpha2.ReleaseStatus) (phases []revisionPhase) {
 			to:      step.CompletionTime.Time,
 			outcome: outcomeFailed,
 		}
-		if step.State == v1alpha2.StepSucceeded {
+		if step.State == v1alpha2.JobSucceeded {
 			p.outcome = outcomePassed
 		}
 		if c := before.Candidate; c != nil && c.Digest == step.Digest {
@@ -36,7 +36,7 @@ func stepPhases(before, now *v1alpha2.ReleaseStatus) (phases []revisionPhase) {
 }
 
 // lastStep returns the last step that began for the candidate, or nil.
-func lastStep(st *v1alpha2.ReleaseStatus) *v1alpha2.StepStatus {
+func lastStep(st *v1alpha2.ReleaseStatus) *v1alpha2.PrePromotionJobStatus {
 	if n := len(st.PrePromotionJobs); n > 0 && st.Candidate != nil && st.PrePromotionJobs[n-1].Digest == st.Candidate.Digest {
 		return &st.PrePromotionJobs[n-1]
 	}

@@ -11,14 +11,14 @@ import (
 )
 
 func TestStepsAreNoWaitForPeople(t *testing.T) {
-	status := func(size v1alpha2.CandidateSize, steps ...v1alpha2.StepStatus) *v1alpha2.ReleaseStatus {
+	status := func(size v1alpha2.CandidateSize, steps ...v1alpha2.PrePromotionJobStatus) *v1alpha2.ReleaseStatus {
 		c := candidate(1, 0, 0, 0)
 		c.Digest, c.Size = "sha256:1", size
 		return &v1alpha2.ReleaseStatus{Candidate: c, PrePromotionJobs: steps}
 	}
-	running := v1alpha2.StepStatus{Digest: "sha256:1", Job: v1alpha2.JobStatus{Name: "migrate"}, State: v1alpha2.StepRunning, StartTime: *second(10)}
+	running := v1alpha2.PrePromotionJobStatus{Digest: "sha256:1", Job: v1alpha2.JobStatus{Name: "migrate"}, State: v1alpha2.JobRunning, StartTime: *second(10)}
 	done := running
-	done.State, done.CompletionTime = v1alpha2.StepSucceeded, second(70)
+	done.State, done.CompletionTime = v1alpha2.JobSucceeded, second(70)
 	all := []*v1alpha2.ReleaseStatus{status(v1alpha2.NoSize), status(v1alpha2.NoSize, running), status(v1alpha2.NoSize, done), status(v1alpha2.FullSize, done)}
 	var got []string
 	for i, now := range all[1:] {

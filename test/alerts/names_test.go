@@ -25,11 +25,11 @@ var foreign = map[string][]string{
 
 var row = regexp.MustCompile("(?m)^\\| `(countersign_\\w+)` \\| (\\w+) \\| ([^|]*) \\|")
 
-// registered returns all metrics with their labels. It reads docs/observability.md, which is generated
+// registered returns all metrics with their labels. It reads docs/operations/monitoring.md, which is generated
 // from the registered metrics.
 func registered(t *testing.T) map[string][]string {
 	t.Helper()
-	page, err := os.ReadFile(filepath.Join(root, "docs/observability.md"))
+	page, err := os.ReadFile(filepath.Join(root, "docs/operations/monitoring.md"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -49,7 +49,7 @@ func registered(t *testing.T) map[string][]string {
 		}
 	}
 	if len(known) < 20 {
-		t.Fatalf("docs/observability.md has %d metrics", len(known))
+		t.Fatalf("docs/operations/monitoring.md has %d metrics", len(known))
 	}
 	return known
 }

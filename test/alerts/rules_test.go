@@ -67,7 +67,7 @@ func TestAlertsSayWhatToDo(t *testing.T) {
 	for _, s := range scenarios {
 		fired[s.alert] = true
 	}
-	page, err := os.ReadFile(filepath.Join(root, "docs/observability.md"))
+	page, err := os.ReadFile(filepath.Join(root, "docs/operations/monitoring.md"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -76,7 +76,7 @@ func TestAlertsSayWhatToDo(t *testing.T) {
 		for _, r := range g.Rules {
 			n++
 			if !strings.Contains(string(page), fmt.Sprintf("\n| `%s` | %s | ", r.Alert, r.Labels["severity"])) {
-				t.Errorf("docs/observability.md does not have %s, as %s", r.Alert, r.Labels["severity"])
+				t.Errorf("docs/operations/monitoring.md does not have %s, as %s", r.Alert, r.Labels["severity"])
 			}
 			if !slices.Contains([]string{"info", "warning", "critical"}, r.Labels["severity"]) {
 				t.Errorf("%s has the severity %q", r.Alert, r.Labels["severity"])
@@ -95,7 +95,7 @@ func TestAlertsSayWhatToDo(t *testing.T) {
 		}
 	}
 	if rows := strings.Count(string(page), "\n| `Countersign"); n < 12 || rows != n {
-		t.Errorf("there are %d alerts, and docs/observability.md has %d", n, rows)
+		t.Errorf("there are %d alerts, and docs/operations/monitoring.md has %d", n, rows)
 	}
 }
 

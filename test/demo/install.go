@@ -10,7 +10,7 @@ import (
 )
 
 const nextSteps = `
-Countersign is running, and bin/release.yaml is a sample for this cluster. Continue with docs/quickstart.md, or run:
+Countersign is running, and bin/release.yaml is a sample for this cluster. Continue with docs/getting-started/quickstart.md, or run:
 
   export PATH=$PWD/bin:$PATH
   kubectl get releases -A

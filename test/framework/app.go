@@ -67,7 +67,7 @@ func (c *Cluster) NewApp(t T, options AppOptions) *App {
 	}
 	app := c.App(t, namespace, "shop")
 	app.Defaults = options.Defaults
-	app.Grant(t, "release-approver", "qa", "security")
+	app.Grant(t, "countersign-release-approver", "qa", "security")
 	app.AwaitGoverned(t)
 	if !options.WithoutService {
 		c.Apply(t, Developer, NewService(namespace, app.Name))

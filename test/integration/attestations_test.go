@@ -32,7 +32,7 @@ func openAttestedShop(t *testing.T, requirements string) attestedShop {
 	public, private, _ := ed25519.GenerateKey(nil)
 	der, _ := x509.MarshalPKIXPublicKey(public)
 	s.key = private
-	s.allow(t, s.Namespace, "release-approver", "group:product")
+	s.allow(t, s.Namespace, "countersign-release-approver", "group:product")
 	s.setPolicy(t, fmt.Sprintf(`
   breakGlass: {groups: [sre-oncall]},
   rules: [{name: team, requiredApprovals: 1, groups: [qa, security, product, developers]}],

@@ -162,7 +162,7 @@ func TestAttestedManifests(t *testing.T) {
 		r.awaitVerdict(t, v1alpha2.ReasonAuthorsUnknown, "in Deployment shop, spec.template.spec.containers[app].startupProbe.failureThreshold is 31, but 30")
 	})
 	step("a person who applies the attested manifests by hand is an author", func(t *testing.T) {
-		r.allow(t, r.Namespace, "release-author", email("alice"))
+		r.allow(t, r.Namespace, "countersign-release-author", email("alice"))
 		r.applyAll(t, "alice", v3)
 		framework.ExpectDenied(t, "her vote", r.TryApprove(t, "alice", r.awaitSeats(t, "0/2").Digest), "cannot approve")
 	})

@@ -36,7 +36,7 @@ func (s *shop) letDevelopersApprove(t *testing.T, required int) {
 	s.setPolicy(t, fmt.Sprintf("rules: [{name: team, requiredApprovals: %d, users: [%s, %s, %s]}]",
 		required, email("dev"), email("dana"), email("mallory")))
 	s.allow(t, s.Namespace, "edit", "group:developers")
-	s.allow(t, s.Namespace, "release-approver", "group:developers")
+	s.allow(t, s.Namespace, "countersign-release-approver", "group:developers")
 	framework.Eventually(t, "the developers have their rights", func() error {
 		_, err := s.people["mallory"].resource("secrets", s.Namespace).List(framework.Context(), metav1.ListOptions{})
 		return err

@@ -22,7 +22,7 @@ import (
 func onCallShop(t *testing.T) *shop {
 	s := openShop(t)
 	s.changePolicy(t, `{"breakGlass": {"groups": ["sre-oncall"]}}`)
-	s.allow(t, s.Namespace, "release-approver", "group:sre-oncall")
+	s.allow(t, s.Namespace, "countersign-release-approver", "group:sre-oncall")
 	return s
 }
 

@@ -142,7 +142,7 @@ func TestAServiceStaysProtectedUntilAPersonLeaves(t *testing.T) {
 			}
 		})
 		t.Run("a person leaves", func(t *testing.T) {
-			s.allow(t, s.Namespace, "release-owner", email("dev"))
+			s.allow(t, s.Namespace, "countersign-release-owner", email("dev"))
 			newPlugin(t, s.shop).says(t, "dev", true, words("leave shop"), "runs without Countersign")
 			chartParts(s).awaitPods(t, v1alpha2.ReleaseLabel, 0)
 			s.awaitEndpoints(t, "api", "api:v1")

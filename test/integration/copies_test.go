@@ -93,8 +93,8 @@ func TestDryRunReceiptsAreMarked(t *testing.T) {
 	s := openShop(t)
 	s.Apply(t, "dev", s.manifest(t, "v1"))
 	digest := s.AwaitTested(t)
-	s.allow(t, s.Namespace, "release-author", email("alice")) // an approver may only use patch
-	voteBy := func(verb string) change {                      // The operator can still write the status, and an update needs the newest version.
+	s.allow(t, s.Namespace, "countersign-release-author", email("alice")) // an approver may only use patch
+	voteBy := func(verb string) change {                                  // The operator can still write the status, and an update needs the newest version.
 		have := s.asStage().get(t, "releases/"+shopName)
 		want := have.DeepCopy()
 		vote("alice", digest)(want)

@@ -132,7 +132,7 @@ func TestDoctorNamesEachWayAndItsRemedy(t *testing.T) {
 		s.setPolicy(t, rules)
 		s.Apply(t, "dev", s.manifest(t, "v2"))
 		s.AwaitTested(t)
-		plugin.says(t, "admin", true, words("doctor"), "- group developers (RoleBinding "+here+"/release-author", "set requirements.start: AfterApproval")
+		plugin.says(t, "admin", true, words("doctor"), "- group developers (RoleBinding "+here+"/countersign-release-author", "set requirements.start: AfterApproval")
 		s.setPolicy(t, waits)
 		color := string(s.Release(t).Status.Candidate.Color)
 		s.awaitPods(t, color, 0)

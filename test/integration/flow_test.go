@@ -88,7 +88,7 @@ func (s *shop) deletedAndServing(t *testing.T) {
 			framework.ExpectDenied(t, "dev deletes the Release", err, "is forbidden")
 		})
 	}
-	s.allow(t, s.Namespace, "release-owner", email("carol"))
+	s.allow(t, s.Namespace, "countersign-release-owner", email("carol"))
 	carol := s.as(t, "carol")
 	framework.Eventually(t, "carol deletes the Release, after the API server has seen her new role", func() error {
 		return deleteForGood(t, carol.resource("releases", s.Namespace), shopName)

@@ -65,7 +65,7 @@ func TestGitOps(t *testing.T) {
 // addThirdApprover allows carol to approve too, so that there are three approvers.
 func (s *shop) addThirdApprover(t *testing.T) {
 	t.Helper()
-	s.allow(t, s.Namespace, "release-approver", "group:product")
+	s.allow(t, s.Namespace, "countersign-release-approver", "group:product")
 	patch := `[{"op":"add","path":"/spec/rules/0/users","value":["` + email("carol") + `"]}]`
 	_, err := s.admin.resource("approvalpolicies", "").Patch(framework.Context(), s.Namespace, types.JSONPatchType, []byte(patch),
 		metav1.PatchOptions{})

@@ -168,7 +168,7 @@ func TestHelm(t *testing.T) {
 		}
 	}
 
-	// docs/install.md describes how to delete a Release without an operator.
+	// docs/getting-started/installation.md describes how to delete a Release without an operator.
 	h.install(t,
 		object(t, "apiVersion: countersign.dev/v1alpha2\nkind: Release\nmetadata: {namespace: shop, name: other, finalizers: [countersign.dev/release]}\n"+
 			"spec: {replicas: 1, services: [{name: shop}], template: {spec: {containers: [{name: app, image: app}]}}}"),

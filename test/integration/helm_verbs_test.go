@@ -58,7 +58,7 @@ type helmShop struct {
 func openHelmShop(t *testing.T, template string) *helmShop {
 	t.Helper()
 	s := openDevelopersChart(t, template)
-	s.allow(t, s.Namespace, "release-owner", email("dev"))
+	s.allow(t, s.Namespace, "countersign-release-owner", email("dev"))
 	return s
 }
 
@@ -235,7 +235,7 @@ func TestHelmWithAReleaseBesideTheChart(t *testing.T) {
 	})
 }
 
-// TestReturnToAPlainDeployment takes the steps of docs/adoption.md.
+// TestReturnToAPlainDeployment takes the steps of docs/user-guide/onboarding.md.
 func TestReturnToAPlainDeployment(t *testing.T) {
 	sharedPool.join(t)
 	s := openShop(t)

@@ -119,7 +119,7 @@ func TestApprovingWithKubectlAlone(t *testing.T) {
 
 	const syntax = "--overwrite approvals.countersign.dev/$USER=DIGEST"
 	for _, guess := range []string{"approved=true", "approvals.countersign.dev/alice=true", "approvals.countersign.dev/alice=" + digest[:19]} {
-		if out := s.says(t, "alice", "kubectl annotate release shop --overwrite "+guess, false, syntax); strings.Contains(out, "release-author") {
+		if out := s.says(t, "alice", "kubectl annotate release shop --overwrite "+guess, false, syntax); strings.Contains(out, "countersign-release-author") {
 			t.Errorf("%s gets the advice to ask for more permissions", guess)
 		}
 	}

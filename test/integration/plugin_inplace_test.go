@@ -37,7 +37,7 @@ spec:
   prePromotionJobs: STEPS
 `
 
-// TestPluginShowsParts checks that the plugin shows the parts of a revision, with only role release-approver.
+// TestPluginShowsParts checks that the plugin shows the parts of a revision, with only role countersign-release-approver.
 func TestPluginShowsParts(t *testing.T) {
 	sharedPool.join(t)
 	p := newPlugin(t, openShop(t))
@@ -133,7 +133,7 @@ func TestPluginFollowsSeveralBlueGreenWorkloads(t *testing.T) {
 	s.AwaitActive(t, s.voteAtGate(t))
 	s.AwaitStable(t)
 	p.says(t, "alice", true, words("status shop"), "(active, green)", "Deployment shop-green", "Deployment api-green")
-	s.allow(t, s.Namespace, "release-owner", email("dev"))
+	s.allow(t, s.Namespace, "countersign-release-owner", email("dev"))
 	p.says(t, "dev", true, words("leave shop"), "runs without Countersign")
 	s.awaitReached(t, "shop", "shop:v2")
 	s.awaitReached(t, "api", "api:v2")

@@ -128,7 +128,7 @@ func policyReaders(t *testing.T) *unstructured.Unstructured {
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
 metadata: {name: test-policy-readers}
-roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: release-viewer}
+roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: countersign-release-viewer}
 subjects:
 - {apiGroup: rbac.authorization.k8s.io, kind: Group, name: qa}
 - {apiGroup: rbac.authorization.k8s.io, kind: Group, name: security}
@@ -146,7 +146,7 @@ func (p *pluginCommand) withoutRights(t *testing.T) {
 		t.Errorf("with an expired login it says\n%s", out)
 	}
 	p.addUser(t, "nobody", p.asAccount(t, p.Namespace, "default"))
-	p.says(t, "nobody", false, words("status shop"), "you are not allowed to get releases in namespace "+p.Namespace, "release-viewer")
+	p.says(t, "nobody", false, words("status shop"), "you are not allowed to get releases in namespace "+p.Namespace, "countersign-release-viewer")
 	p.says(t, "alice", false, words("status shop"), "Release shop not found")
 }
 

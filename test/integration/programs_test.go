@@ -112,7 +112,7 @@ func TestTrustAppliesToAWaitingCandidate(t *testing.T) {
 
 	s.trust(t, v1alpha2.RotateSecrets)
 	s.Await(t, "the Secret of the candidate rotates", func(r *v1alpha2.Release) bool {
-		rotates := func(c v1alpha2.ConfigCopy) bool { return c.Name == "password" && c.Rotates }
+		rotates := func(c v1alpha2.ConfigSnapshot) bool { return c.Name == "password" && c.Rotates }
 		return r.Status.Candidate != nil && slices.ContainsFunc(r.Status.Candidate.Config, rotates)
 	})
 }

@@ -180,7 +180,7 @@ func deletionStage(t *testing.T) *stage {
 	bot := "system:serviceaccount:" + s.Namespace + ":syncer"
 	s.actors["author"] = s.impersonating(t, "admin", withToken(email("author")))
 	s.actors["bot"] = s.impersonating(t, "admin", withToken(bot))
-	s.allow(t, s.Namespace, "release-author", email("author"), bot)
+	s.allow(t, s.Namespace, "countersign-release-author", email("author"), bot)
 	s.install(t, documents(t, []byte(`
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole

@@ -26,7 +26,7 @@ import (
 // trustPipeline gives the bot the roles that a GitOps tool needs.
 func (s *shop) trustPipeline(t *testing.T) {
 	t.Helper()
-	s.allow(t, s.Namespace, "release-owner", s.people["bot"].name)
+	s.allow(t, s.Namespace, "countersign-release-owner", s.people["bot"].name)
 	framework.Eventually(t, "the pipeline may delete Releases", func() error {
 		return s.people["bot"].resource("releases", s.Namespace).Delete(framework.Context(), shopName, metav1.DeleteOptions{DryRun: dryRun})
 	})
@@ -178,7 +178,7 @@ func TestReleaseLeavesBeforeItsFirstPromotion(t *testing.T) {
 // askToLeave makes dev the person who ends the protection of the application with the deletion of its Release.
 func (s *shop) askToLeave(t *testing.T) {
 	t.Helper()
-	s.allow(t, s.Namespace, "release-owner", email("dev"))
+	s.allow(t, s.Namespace, "countersign-release-owner", email("dev"))
 	framework.Eventually(t, "dev asks to leave, after the API server has seen the new role", func() error {
 		return s.TryAnnotate(t, "dev", v1alpha2.LeaveAnnotation, "true")
 	})

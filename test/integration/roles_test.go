@@ -14,7 +14,7 @@ import (
 	"github.com/countersign/countersign/test/framework"
 )
 
-// TestApproversChangeNothing checks that users with only role release-approver can annotate and
+// TestApproversChangeNothing checks that users with only role countersign-release-approver can annotate and
 // pause a Release, but not change its spec.
 func TestApproversChangeNothing(t *testing.T) {
 	sharedPool.join(t)
@@ -32,7 +32,7 @@ func TestApproversChangeNothing(t *testing.T) {
 	} {
 		t.Run("refused: "+field, func(t *testing.T) {
 			framework.ExpectDenied(t, "an approver changes "+field, s.TryPatch(t, "alice", spec(field, value)),
-				"You may only vote on Release shop", "kubectl create rolebinding release-authors -n "+s.Namespace+" --clusterrole=release-author --user=alice@example.com")
+				"You may only vote on Release shop", "kubectl create rolebinding release-authors -n "+s.Namespace+" --clusterrole=countersign-release-author --user=alice@example.com")
 		})
 	}
 	rel, err := s.people["alice"].resource("releases", s.Namespace).Get(framework.Context(), shopName, metav1.GetOptions{})
@@ -78,7 +78,7 @@ func TestApproversChangeNothing(t *testing.T) {
 	}
 }
 
-// TestAuditor checks that role auditor can read everything for an audit, but no Secrets, and cannot
+// TestAuditor checks that role countersign-auditor can read everything for an audit, but no Secrets, and cannot
 // write.
 func TestAuditor(t *testing.T) {
 	sharedPool.join(t)
@@ -88,7 +88,7 @@ func TestAuditor(t *testing.T) {
 	s.install(t,
 		object(t, "apiVersion: v1\nkind: ServiceAccount\nmetadata: {name: auditor, namespace: "+s.Namespace+"}"),
 		object(t, "apiVersion: rbac.authorization.k8s.io/v1\nkind: ClusterRoleBinding\nmetadata: {name: auditor-"+s.Namespace+"}\n"+
-			"roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: auditor}\nsubjects: [{kind: ServiceAccount, name: auditor, namespace: "+s.Namespace+"}]"),
+			"roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: countersign-auditor}\nsubjects: [{kind: ServiceAccount, name: auditor, namespace: "+s.Namespace+"}]"),
 	)
 	auditor := s.asAccount(t, s.Namespace, "auditor")
 	s.addUser(t, "auditor", auditor)

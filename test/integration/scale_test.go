@@ -32,7 +32,7 @@ func TestAutoscaler(t *testing.T) {
 			t.Fatal(err)
 		}
 		s.awaitSize(t, "green", 4)
-		s.allow(t, s.Namespace, "release-owner", email("carol"))
+		s.allow(t, s.Namespace, "countersign-release-owner", email("carol"))
 		carol := s.as(t, "carol")
 		framework.Eventually(t, "carol deletes the Release, after the API server has seen her new role", func() error {
 			return deleteForGood(t, carol.resource("releases", s.Namespace), shopName)

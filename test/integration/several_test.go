@@ -214,7 +214,7 @@ func (f *fleet) approves(t *testing.T) {
 // oneRefuses makes alice an author in the last cluster. Only its admission refuses her vote.
 func (f *fleet) oneRefuses(t *testing.T) {
 	before := f.all[2].Release(t).Annotations[v1alpha2.VotePrefix+"alice"]
-	f.dr.allow(t, f.dr.Namespace, "release-author", email("alice"))
+	f.dr.allow(t, f.dr.Namespace, "countersign-release-author", email("alice"))
 	f.all[0].applyVersion(t, "dev", "v2")
 	f.all[1].applyVersion(t, "dev", "v2")
 	first := []string{f.all[0].Release(t).Status.Active.Digest, f.all[1].Release(t).Status.Active.Digest}

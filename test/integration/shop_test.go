@@ -55,8 +55,8 @@ func openShopIn(t testing.TB, plane *controlPlane, namespace string) *shop {
 	s.Apply(t, framework.Admin, &corev1.ServiceAccount{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: "bot"}})
 	bot := plane.asAccount(t, namespace, "bot")
 	s.addUser(t, "bot", bot)
-	s.allow(t, namespace, "release-author", "group:developers", bot.name)
-	s.allow(t, namespace, "release-approver", bot.name)
+	s.allow(t, namespace, "countersign-release-author", "group:developers", bot.name)
+	s.allow(t, namespace, "countersign-release-approver", bot.name)
 	s.allow(t, namespace, "edit", bot.name)
 
 	s.createAsDev(t, framework.Unstructured(t, framework.NewService(namespace, shopName)))

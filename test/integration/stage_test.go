@@ -40,7 +40,7 @@ func newStage(t *testing.T) *stage {
 		rights = append(rights, email(name))
 	}
 	s.allow(t, s.Namespace, "cluster-admin", rights...)
-	s.allow(t, s.Namespace, "release-approver", email("approver"))
+	s.allow(t, s.Namespace, "countersign-release-approver", email("approver"))
 	s.actors["operator"] = plane.asAccount(t, framework.SystemNamespace, framework.OperatorName)
 	s.actors["robot"] = plane.asAccount(t, s.Namespace, "robot")
 	s.actors["mallory as alice"] = plane.impersonating(t, "mallory", rest.ImpersonationConfig{UserName: email("alice")})

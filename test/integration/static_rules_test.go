@@ -73,7 +73,7 @@ func ownerRules() []rule {
 			{what: "a new ApprovalPolicy", who: "admin", create: policy},
 			{what: "a new ApprovalPolicy by a user who impersonates an owner", who: "impersonating owner", create: policy},
 			{what: "a new ApprovalPolicy by a cluster administrator with a token", who: "somebody with a token", create: policy},
-			{what: "a binding of the role policy-owner", who: "admin", create: binding("policy-owner")},
+			{what: "a binding of the role countersign-policy-owner", who: "admin", create: binding("countersign-policy-owner")},
 			{what: "a binding of the operator's role", who: "admin", create: binding("countersign-operator")},
 			{what: "the operator's role deleted", who: "admin", on: "clusterroles/countersign-operator"},
 		},

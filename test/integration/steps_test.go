@@ -26,7 +26,7 @@ func heldStep(name string) fieldsOf {
 }
 
 // awaitStep waits until a step of a digest has a state.
-func (s *shop) awaitStep(t testing.TB, digest, name string, state v1alpha2.StepState) (step v1alpha2.StepStatus) {
+func (s *shop) awaitStep(t testing.TB, digest, name string, state v1alpha2.JobState) (step v1alpha2.PrePromotionJobStatus) {
 	t.Helper()
 	s.Await(t, "step "+name+" is "+string(state), func(r *v1alpha2.Release) bool {
 		for _, step = range r.Status.PrePromotionJobs {
@@ -40,7 +40,7 @@ func (s *shop) awaitStep(t testing.TB, digest, name string, state v1alpha2.StepS
 }
 
 // podOfStep waits until Kubernetes has created the Pod of a step.
-func (s *shop) podOfStep(t testing.TB, step v1alpha2.StepStatus) (pod *unstructured.Unstructured) {
+func (s *shop) podOfStep(t testing.TB, step v1alpha2.PrePromotionJobStatus) (pod *unstructured.Unstructured) {
 	t.Helper()
 	framework.Eventually(t, "the step has a Pod", func() error {
 		list, err := s.admin.resource("pods", s.Namespace).List(framework.Context(),
@@ -55,7 +55,7 @@ func (s *shop) podOfStep(t testing.TB, step v1alpha2.StepStatus) (pod *unstructu
 }
 
 // letRun removes the scheduling gate. The simulated kubelet then lets the Pod succeed.
-func (s *shop) letRun(t testing.TB, step v1alpha2.StepStatus) {
+func (s *shop) letRun(t testing.TB, step v1alpha2.PrePromotionJobStatus) {
 	t.Helper()
 	_, err := s.admin.resource("pods", s.Namespace).Patch(framework.Context(), s.podOfStep(t, step).GetName(), types.MergePatchType,
 		[]byte(`{"spec":{"schedulingGates":null}}`), metav1.PatchOptions{})
@@ -100,7 +100,7 @@ func TestSteps(t *testing.T) {
 			t.Fatalf("Job %s exists before the approval", jobs[0].GetName())
 		}
 		digest := approve(t)
-		step := s.awaitStep(t, digest, "migrate", v1alpha2.StepRunning)
+		step := s.awaitStep(t, digest, "migrate", v1alpha2.JobRunning)
 		pod, jobs := s.podOfStep(t, step), s.admin.resource("jobs", s.Namespace)
 		if rel := s.Release(t); rel.Status.Phase != v1alpha2.PhaseRunningJobs || len(rel.Status.Candidate.Config) != 1 {
 			t.Fatal(framework.Describe(rel))
@@ -124,14 +124,14 @@ func TestSteps(t *testing.T) {
 	})
 	t.Run("a failed step halts the candidate with its logs", func(t *testing.T) {
 		s.Apply(t, "dev", s.manifest(t, "v2", steps))
-		pod := s.podOfStep(t, s.awaitStep(t, approve(t), "migrate", v1alpha2.StepRunning))
+		pod := s.podOfStep(t, s.awaitStep(t, approve(t), "migrate", v1alpha2.JobRunning))
 		if _, err := collector.resource("pods", s.Namespace).Patch(framework.Context(), pod.GetName(), types.MergePatchType, []byte(failure), metav1.PatchOptions{}, "status"); err != nil {
 			t.Fatal(err)
 		}
 		s.Annotate(t, "dev", v1alpha2.RetryAnnotation, halted(t, "Its last log lines: adding a column | it exists already"))
 	})
 	t.Run("after a retry, a Job that disappears has an unknown result", func(t *testing.T) {
-		step := s.awaitStep(t, approve(t), "migrate", v1alpha2.StepRunning)
+		step := s.awaitStep(t, approve(t), "migrate", v1alpha2.JobRunning)
 		s.podOfStep(t, step)
 		framework.Must(t, collector.resource("jobs", s.Namespace).Delete(framework.Context(), step.Job.Name, metav1.DeleteOptions{PropagationPolicy: new(metav1.DeletePropagationBackground)}))
 		if halted(t, "result unknown"); hasJob(s.jobs(t), step.Job.Name) {
@@ -144,7 +144,7 @@ func TestSteps(t *testing.T) {
 		}}}}
 		s.Apply(t, "dev", s.manifest(t, "v4", set("spec.prePromotionJobs", []any{podless})))
 		digest := approve(t)
-		step := s.awaitStep(t, digest, "migrate", v1alpha2.StepRunning)
+		step := s.awaitStep(t, digest, "migrate", v1alpha2.JobRunning)
 		s.Await(t, "the status says why it waits", func(r *v1alpha2.Release) bool {
 			return strings.Contains(r.Status.WaitingFor, "cannot create its Pod")
 		})
@@ -165,7 +165,7 @@ func TestSteps(t *testing.T) {
 	})
 	t.Run("a step outlasts a foreground deletion of its Release", func(t *testing.T) {
 		s.Apply(t, "dev", s.manifest(t, "v3", steps))
-		step := s.awaitStep(t, approve(t), "migrate", v1alpha2.StepRunning)
+		step := s.awaitStep(t, approve(t), "migrate", v1alpha2.JobRunning)
 		s.podOfStep(t, step)
 		framework.Must(t, s.admin.resource("releases", s.Namespace).Delete(framework.Context(), shopName, metav1.DeleteOptions{PropagationPolicy: new(metav1.DeletePropagationForeground)}))
 		s.Await(t, "only the operator keeps the Release", func(r *v1alpha2.Release) bool {

@@ -252,7 +252,7 @@ func TestABudgetDoesNotCountThePodsFromBeforeTheRelease(t *testing.T) {
 	sharedPool.join(t)
 	s := team{shop: openShop(t)}
 	s.allow(t, s.Namespace, "edit", "group:developers")
-	s.allow(t, s.Namespace, "release-owner", email("dev"))
+	s.allow(t, s.Namespace, "countersign-release-owner", email("dev"))
 	p := newPlugin(t, s.shop)
 	s.createAsDev(t, object(t, "apiVersion: v1\nkind: Service\nmetadata: {name: shop}\nspec: {selector: {app: shop}, ports: [{name: http, port: 80, targetPort: 8080}]}"))
 	s.Apply(t, "dev", s.deployment(t, "shop", "v1"))
@@ -288,9 +288,9 @@ func TestLeavingIsOneCommand(t *testing.T) {
 	p.says(t, "dev", false, words("leave shop"), "leaving would start them without approval")
 	s.PromoteCandidate(t, s.AwaitTested(t))
 	s.AwaitStable(t)
-	p.says(t, "dev", false, words("leave shop"), "release-owner")
+	p.says(t, "dev", false, words("leave shop"), "countersign-release-owner")
 
-	s.allow(t, s.Namespace, "release-owner", email("dev"))
+	s.allow(t, s.Namespace, "countersign-release-owner", email("dev"))
 	p.says(t, "dev", true, words("leave shop"), "Resuming CronJob invoices", "runs without Countersign")
 	for name, want := range map[string]int32{"shop": 2, "mail": 3} {
 		if d := s.read(t, name); d.Spec.Paused || d.Status.AvailableReplicas != want || d.Annotations[v1alpha2.PausedByAnnotation] != "" {

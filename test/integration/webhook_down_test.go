@@ -15,7 +15,7 @@ import (
 	"github.com/countersign/countersign/test/framework"
 )
 
-// TestRollbackAndDeletionWithoutWebhook stops the webhook and leaves its configuration. Alice has only the role release-approver.
+// TestRollbackAndDeletionWithoutWebhook stops the webhook and leaves its configuration. Alice has only the role countersign-release-approver.
 func TestRollbackAndDeletionWithoutWebhook(t *testing.T) {
 	exclusivePool.join(t)
 	const rollback, by = v1alpha2.RollbackAnnotation, v1alpha2.RollbackAnnotation + v1alpha2.RequesterSuffix

@@ -425,7 +425,7 @@ func TestEachKindOfHookHasAPlace(t *testing.T) {
 	}
 	chartParts{shop: s.shop}.awaitField(t, "poddisruptionbudgets", "shop", "status.disruptionsAllowed", int64(1))
 
-	s.allow(t, s.Namespace, "release-owner", email("dev"))
+	s.allow(t, s.Namespace, "countersign-release-owner", email("dev"))
 	wantsOutput(t, s.helm.run(t, "uninstall", "shop", "--timeout=1m"), true, []string{"Hook goodbye does not run"})
 	s.awaitNothing(t, "releases", "services", "deployments", "secrets")
 }

@@ -88,7 +88,7 @@ type upgrade struct {
 }
 
 // withHookStep adds the step that names the hook, if the application has one.
-func (s *sim) withHookStep(steps []v1alpha2.Step) []v1alpha2.Step {
+func (s *sim) withHookStep(steps []v1alpha2.PrePromotionJob) []v1alpha2.PrePromotionJob {
 	c := &s.parts.chart
 	if !c.on || slices.ContainsFunc(steps, namesHook) {
 		return steps
@@ -97,10 +97,10 @@ func (s *sim) withHookStep(steps []v1alpha2.Step) []v1alpha2.Step {
 	if c.numbersJobs {
 		ref.Name += "-*"
 	}
-	return append(slices.Clone(steps), v1alpha2.Step{Name: hookStep, JobRef: ref})
+	return append(slices.Clone(steps), v1alpha2.PrePromotionJob{Name: hookStep, JobRef: ref})
 }
 
-func namesHook(step v1alpha2.Step) bool { return step.JobRef != nil }
+func namesHook(step v1alpha2.PrePromotionJob) bool { return step.JobRef != nil }
 
 // newHooks returns the hooks for an image of the application. As in a real chart, their other values often stay the same.
 func (s *sim) newHooks(image string) hookContent {

@@ -138,7 +138,7 @@ func (s *sim) configAtRest(rel *v1alpha2.Release, told bool) {
 			used[source.ConfigRef] = true
 		}
 	}
-	contents := [][]v1alpha2.ConfigCopy{}
+	contents := [][]v1alpha2.ConfigSnapshot{}
 	if st.Active != nil {
 		contents = append(contents, st.Active.Config)
 	}

@@ -68,7 +68,7 @@ func (o *oracle) runsContentOf(p *corev1.Pod, digest string) bool {
 	}
 	stored := o.contents[digest]
 	return stored == nil || !slices.ContainsFunc(container.EnvFrom, func(from corev1.EnvFromSource) bool {
-		return !slices.ContainsFunc(stored.Config, func(c v1alpha2.ConfigCopy) bool { return c.Copy == nameIn(from) })
+		return !slices.ContainsFunc(stored.Config, func(c v1alpha2.ConfigSnapshot) bool { return c.Copy == nameIn(from) })
 	})
 }
 

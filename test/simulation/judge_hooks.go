@@ -126,13 +126,13 @@ func (o *oracle) hooksIn(digest string) map[key]string {
 }
 
 // stepsOf returns the steps that have to run for a digest. A step with an optional hook does not run until that hook has arrived.
-func (o *oracle) stepsOf(digest string) []v1alpha2.Step {
+func (o *oracle) stepsOf(digest string) []v1alpha2.PrePromotionJob {
 	spec := o.everOffered[digest].spec
 	if spec == nil {
 		return nil
 	}
 	if content := o.contents[digest]; content != nil && len(content.Hooks) == 0 {
-		isOptional := func(step v1alpha2.Step) bool { return namesHook(step) && step.JobRef.Optional }
+		isOptional := func(step v1alpha2.PrePromotionJob) bool { return namesHook(step) && step.JobRef.Optional }
 		return slices.DeleteFunc(slices.Clone(spec.PrePromotionJobs), isOptional)
 	}
 	return spec.PrePromotionJobs

@@ -272,7 +272,7 @@ func (s *sim) partsSized(spec *fullSpec) {
 
 // lacksActiveCopy reports whether a ConfigMap or Secret of the active revision has been deleted or replaced.
 func (s *sim) lacksActiveCopy(rel *v1alpha2.Release) bool {
-	return rel.Status.Active != nil && slices.ContainsFunc(rel.Status.Active.Config, func(c v1alpha2.ConfigCopy) bool {
+	return rel.Status.Active != nil && slices.ContainsFunc(rel.Status.Active.Config, func(c v1alpha2.ConfigSnapshot) bool {
 		ref := v1alpha2.ConfigRef{Kind: c.Kind, Name: c.Copy}
 		got, there := s.valueOf(ref)
 		return !there || got != s.oracle.copies[ref].value

@@ -13,7 +13,7 @@ import (
 	"github.com/countersign/countersign/api/v1alpha2"
 )
 
-// replicaLog predicts the replica count of the active Deployment by the rule in docs/scaling.md. It follows the writes, and
+// replicaLog predicts the replica count of the active Deployment by the rule in docs/user-guide/scaling.md. It follows the writes, and
 // ignores the annotation in which the webhook records the same rule. For example, v1 is active with 4 replicas:
 //
 //	write              replicas of v1

@@ -35,13 +35,13 @@ func (o *oracle) stepsRecorded(now *v1alpha2.ReleaseStatus) {
 	for _, st := range now.PrePromotionJobs {
 		step := stepOf{st.Digest, st.Name}
 		o.sim.seen.add("steps in state " + string(st.State))
-		if st.State == v1alpha2.StepRunning && o.recordedAt[step] == 0 {
+		if st.State == v1alpha2.JobRunning && o.recordedAt[step] == 0 {
 			o.recordedAt[step] = o.sim.server.version
 			if now.Active != nil && o.offered[st.Digest].spec.Irreversible {
 				o.migrated[now.Active.Digest] = true
 			}
 		}
-		if st.State == v1alpha2.StepSucceeded && o.succeededAt[step] == 0 {
+		if st.State == v1alpha2.JobSucceeded && o.succeededAt[step] == 0 {
 			o.sim.violate("I20", "the status says that step %s of %s succeeded, but its Job did not", st.Name, st.Digest)
 		}
 	}
@@ -91,7 +91,7 @@ func (o *oracle) stepStarts(actor string, step stepOf, j *batchv1.Job) {
 		s.violate("I20", "step %s of %s starts after its promotion", step.name, step.digest)
 	}
 	steps := o.stepsOf(step.digest)
-	i := slices.IndexFunc(steps, func(x v1alpha2.Step) bool { return x.Name == step.name })
+	i := slices.IndexFunc(steps, func(x v1alpha2.PrePromotionJob) bool { return x.Name == step.name })
 	if i < 0 {
 		s.violate("I20", "step %s starts, but %s has no such step", step.name, step.digest)
 	}
@@ -109,7 +109,7 @@ func (o *oracle) stepStarts(actor string, step stepOf, j *batchv1.Job) {
 }
 
 // runsApprovedJob checks I20 for a step that has its Job in the spec.
-func (o *oracle) runsApprovedJob(step stepOf, job v1alpha2.StepJob, j *batchv1.Job) {
+func (o *oracle) runsApprovedJob(step stepOf, job v1alpha2.JobSpec, j *batchv1.Job) {
 	approved, err := job.PodTemplate()
 	o.sim.must(err)
 	runs, deadline := podLine(&j.Spec.Template), *j.Spec.ActiveDeadlineSeconds
@@ -120,7 +120,7 @@ func (o *oracle) runsApprovedJob(step stepOf, job v1alpha2.StepJob, j *batchv1.J
 
 // afterSteps reports whether all steps of a digest had succeeded at a version.
 func (o *oracle) afterSteps(digest string, version int64) bool {
-	return !slices.ContainsFunc(o.stepsOf(digest), func(step v1alpha2.Step) bool {
+	return !slices.ContainsFunc(o.stepsOf(digest), func(step v1alpha2.PrePromotionJob) bool {
 		at := o.succeededAt[stepOf{digest, step.Name}]
 		return at == 0 || at > version
 	})
@@ -138,13 +138,13 @@ func (o *oracle) stepsDone(rel *v1alpha2.Release, c *commitment) {
 
 // stepAtRest checks I13 and I20: a step has ended or has not started, and the status has its Job and its result.
 func (s *sim) stepAtRest(rel *v1alpha2.Release, j *batchv1.Job) {
-	i := slices.IndexFunc(rel.Status.PrePromotionJobs, func(st v1alpha2.StepStatus) bool { return st.Job.Name == j.Name })
+	i := slices.IndexFunc(rel.Status.PrePromotionJobs, func(st v1alpha2.PrePromotionJobStatus) bool { return st.Job.Name == j.Name })
 	switch {
 	case !finished(j) && !suspended(j):
 		s.violate("I13", "Job %s does not end", j.Name)
 	case i < 0:
 		s.violate("I13", "Job %s is not needed, but still exists", j.Name)
-	case finished(j) && rel.Status.PrePromotionJobs[i].State == v1alpha2.StepRunning:
+	case finished(j) && rel.Status.PrePromotionJobs[i].State == v1alpha2.JobRunning:
 		s.violate("I20", "Job %s has ended, but the status says that it runs", j.Name)
 	}
 }

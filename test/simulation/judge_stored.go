@@ -20,8 +20,8 @@ import (
 // shown is what approvers read in a stored revision.
 type shown struct {
 	Workloads []v1alpha2.Workload
-	Config    []v1alpha2.ConfigCopy
-	Hooks     map[string]v1alpha2.StepJob
+	Config    []v1alpha2.ConfigSnapshot
+	Hooks     map[string]v1alpha2.JobSpec
 	Adopted   *shown
 }
 

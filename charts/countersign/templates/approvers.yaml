@@ -8,7 +8,7 @@ metadata:
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
-  name: policy-viewer
+  name: countersign-policy-viewer
 subjects:
 {{- range .Values.firstPolicy.groups }}
 - apiGroup: rbac.authorization.k8s.io
@@ -26,7 +26,7 @@ metadata:
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
-  name: release-approver
+  name: countersign-release-approver
 subjects:
 {{- range $.Values.firstPolicy.groups }}
 - apiGroup: rbac.authorization.k8s.io

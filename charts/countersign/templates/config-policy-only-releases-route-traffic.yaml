@@ -193,7 +193,7 @@ spec:
       authorizer.group('countersign.dev').resource('releases').namespace(request.namespace).name(variables.release).check('delete').allowed()
     messageExpression: >-
       'You cannot delete Service ' + variables.name + ', because it receives the traffic of Release ' + variables.release +
-      ': get a version approved that lacks it in spec.services, or ask for ClusterRole release-owner to uninstall'
+      ': get a version approved that lacks it in spec.services, or ask for ClusterRole countersign-release-owner to uninstall'
   - expression: >-
       variables.size <= 65536 || variables.size <= bytes('%s'.format([dyn(oldObject)])).size()
     messageExpression: >-

@@ -11,7 +11,7 @@ metadata:
   {{- with .Values.commonLabels }}
   labels: {{ toJson . }}
   {{- end }}
-  name: policy-owner
+  name: countersign-policy-owner
 rules:
 - apiGroups: [countersign.dev]
   resources: [approvalpolicies, checktemplates]
@@ -25,7 +25,7 @@ metadata:
   {{- with .Values.commonLabels }}
   labels: {{ toJson . }}
   {{- end }}
-  name: release-owner
+  name: countersign-release-owner
 rules:
 - apiGroups: [countersign.dev]
   resources: [releases]

@@ -9,7 +9,7 @@
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
-  name: release-author
+  name: countersign-release-author
   labels:
     rbac.authorization.k8s.io/aggregate-to-edit: "true"
     rbac.authorization.k8s.io/aggregate-to-admin: "true"
@@ -31,7 +31,7 @@ metadata:
   {{- with .Values.commonLabels }}
   labels: {{ toJson . }}
   {{- end }}
-  name: release-approver
+  name: countersign-release-approver
 rules:
 # This role allows people to approve for policy rules with approvers: RBAC. To allow only some rules,
 # create a role with resourceNames: [<policy>.<rule>].
@@ -56,7 +56,7 @@ rules:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
-  name: release-viewer
+  name: countersign-release-viewer
   labels:
     rbac.authorization.k8s.io/aggregate-to-view: "true"
     {{- with .Values.commonLabels }}{{ toYaml . | nindent 4 }}{{ end }}
@@ -73,7 +73,7 @@ metadata:
   {{- with .Values.commonLabels }}
   labels: {{ toJson . }}
   {{- end }}
-  name: policy-viewer
+  name: countersign-policy-viewer
 rules:
 - apiGroups: [countersign.dev]
   resources: [approvalpolicies, checktemplates]
@@ -90,7 +90,7 @@ metadata:
   {{- with .Values.commonLabels }}
   labels: {{ toJson . }}
   {{- end }}
-  name: release-auditor
+  name: countersign-release-auditor
 rules:
 - apiGroups: [countersign.dev]
   resources: [auditrecords]

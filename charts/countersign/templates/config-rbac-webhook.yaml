@@ -115,7 +115,7 @@ subjects:
   name: countersign-webhook
 ---
 # This role lets the webhook record who deletes an optional workload. The webhook has to trust its caller for that. So bind the role only if
-# nothing but the API server can reach the webhook (docs/install.md#network), and use a ClusterRoleBinding.
+# nothing but the API server can reach the webhook (docs/getting-started/installation.md#network), and use a ClusterRoleBinding.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:

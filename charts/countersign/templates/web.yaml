@@ -50,8 +50,8 @@ spec:
         command: [/web]
         args:
         - --url={{ required "web.enabled requires web.url, for example https://countersign.example.com" .url }}
-        - --issuer={{ required "web.enabled requires web.issuer (docs/web.md)" .issuer }}
-        - {{ print "--client-id=" (required "web.enabled requires web.clientID (docs/web.md)" .clientID) | quote }}
+        - --issuer={{ required "web.enabled requires web.issuer (docs/operations/web-ui.md)" .issuer }}
+        - {{ print "--client-id=" (required "web.enabled requires web.clientID (docs/operations/web-ui.md)" .clientID) | quote }}
         - {{ print "--scopes=" (join " " .scopes) | quote }}
         - --access-token={{ .accessToken }}
         - {{ print "--cluster-name=" .clusterName | quote }}

@@ -22,7 +22,7 @@ var habits = map[string]string{
 	"create":        "To write a Release for your chart: kubectl countersign init",
 	"lint":          "To check a Release: kubectl apply --dry-run=server -f FILE",
 	"terminate":     "To give up the candidate and its checks: kubectl countersign abort RELEASE",
-	"notifications": "The platform team sets up Slack or Teams with the values of the chart (docs/chat.md)",
+	"notifications": "The platform team sets up Slack or Teams with the values of the chart (docs/operations/chat.md)",
 	"rollout":       "Leave out the word rollout, as in: kubectl countersign status RELEASE",
 }
 

@@ -44,7 +44,7 @@ func (p *plugin) leaveCommand() *cobra.Command {
 	}
 	cmd := p.newReleaseCommand("leave", "Delete a Release, and give its traffic back to your own Deployments", leave)
 	cmd.Long = cmd.Short + ".\n\n" +
-		"You need the ClusterRole release-owner, and the right to edit the application. Auditors see your name.\n" +
+		"You need the ClusterRole countersign-release-owner, and the right to edit the application. Auditors see your name.\n" +
 		"The active Pods serve until yours are available. If the command is interrupted, run it again."
 	cmd.Flags().DurationVar(&timeout, "timeout", 15*time.Minute, "Fail after this time")
 	return p.withYesFlag(cmd)

@@ -175,7 +175,7 @@ func (p *plugin) policiesCommand() *cobra.Command {
 			err = s.Client.List(cmd.Context(), &policies)
 			if apierrors.IsForbidden(err) {
 				return fmt.Errorf("you are not allowed to list ApprovalPolicies\n"+
-					"Ask an administrator for a ClusterRoleBinding to ClusterRole policy-viewer\nDetails: %w", err)
+					"Ask an administrator for a ClusterRoleBinding to ClusterRole countersign-policy-viewer\nDetails: %w", err)
 			}
 			if err != nil {
 				return s.Explain(err, "list", "approvalpolicies")

@@ -133,7 +133,7 @@ status:
   - lastTransitionTime: "2026-12-27T10:39:45Z"
     message: 'The approval gate is broken, so the operator promotes nothing: configuration:
       ValidatingAdmissionPolicyBinding votes-are-personal.countersign.dev is missing.
-      Install this version of Countersign again (docs/recovery.md)'
+      Install this version of Countersign again (docs/operations/recovery.md)'
     observedGeneration: 4
     reason: GateBroken
     status: "False"
@@ -141,7 +141,7 @@ status:
   - lastTransitionTime: "2026-12-27T10:39:38Z"
     message: 'The approval gate is broken, so the operator promotes nothing: configuration:
       ValidatingAdmissionPolicyBinding votes-are-personal.countersign.dev is missing.
-      Install this version of Countersign again (docs/recovery.md)'
+      Install this version of Countersign again (docs/operations/recovery.md)'
     observedGeneration: 4
     reason: GateBroken
     status: "False"
@@ -155,7 +155,7 @@ status:
   - lastTransitionTime: "2026-12-27T10:39:45Z"
     message: 'The approval gate is broken, so the operator promotes nothing: configuration:
       ValidatingAdmissionPolicyBinding votes-are-personal.countersign.dev is missing.
-      Install this version of Countersign again (docs/recovery.md)'
+      Install this version of Countersign again (docs/operations/recovery.md)'
     observedGeneration: 4
     reason: GateBroken
     status: "False"
@@ -163,7 +163,7 @@ status:
   - lastTransitionTime: "2026-12-27T10:39:45Z"
     message: 'The approval gate is broken, so the operator promotes nothing: configuration:
       ValidatingAdmissionPolicyBinding votes-are-personal.countersign.dev is missing.
-      Install this version of Countersign again (docs/recovery.md)'
+      Install this version of Countersign again (docs/operations/recovery.md)'
     observedGeneration: 4
     reason: GateBroken
     status: "True"

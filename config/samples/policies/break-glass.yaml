@@ -15,6 +15,6 @@ spec:
     requiredApprovals: 1
     groups: [qa]
   breakGlass:
-    # Bind the ClusterRoles release-approver and view to this group in each namespace, as ../people.yaml does.
+    # Bind the ClusterRoles countersign-release-approver and view to this group in each namespace, as ../people.yaml does.
     groups: [sre-oncall]
     reviewWithin: 48h

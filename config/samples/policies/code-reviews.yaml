@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 
 # For teams that already review each pull request. A change that a colleague has reviewed is promoted without
-# a vote. Everything else waits for one colleague's vote. docs/code-reviews.md has the steps for your pipeline.
+# a vote. Everything else waits for one colleague's vote. docs/security/code-reviews.md has the steps for your pipeline.
 apiVersion: countersign.dev/v1alpha2
 kind: ApprovalPolicy
 metadata:
@@ -32,7 +32,7 @@ spec:
       manifests: true
   # In an emergency, a member of this group can promote without the approval. A colleague reviews that afterwards.
   breakGlass:
-    # Bind the ClusterRoles release-approver and view to this group in each namespace, as ../people.yaml does.
+    # Bind the ClusterRoles countersign-release-approver and view to this group in each namespace, as ../people.yaml does.
     groups: [sre-oncall]
     reviewWithin: 48h
   # Lets cert-manager renew certificates without an approval.

@@ -1,7 +1,7 @@
 # Copyright The Countersign Authors.
 # SPDX-License-Identifier: Apache-2.0
 
-# The examples in docs/policies.md. Apply each one separately.
+# The examples in docs/user-guide/policies.md. Apply each one separately.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:

@@ -17,7 +17,7 @@ spec:
     canVeto: true
   # In an emergency, a member of this group can promote without the approval. A colleague reviews that afterwards.
   breakGlass:
-    # Bind the ClusterRoles release-approver and view to this group in each namespace, as ../people.yaml does.
+    # Bind the ClusterRoles countersign-release-approver and view to this group in each namespace, as ../people.yaml does.
     groups: [sre-oncall]
     reviewWithin: 48h
   # Lets cert-manager renew certificates without an approval.

@@ -28,7 +28,7 @@ spec:
     checkTemplates: [healthy]
     minObservationSeconds: 60
     # Keeps the people who wrote the code from approving it. It needs a step in your pipeline, and
-    # your approvers in spec.people (docs/attestations.md).
+    # your approvers in spec.people (docs/security/attestations.md).
     # attestations:
     #   publicKeys:
     #   - |
@@ -39,18 +39,18 @@ spec:
     #   ticketPattern: "^SHOP-[0-9]+$"
   unmanagedWorkloads:
     action: Deny
-  # Gives the applications that already run in a namespace the time to get their Releases (docs/regulated.md).
+  # Gives the applications that already run in a namespace the time to get their Releases (docs/getting-started/regulated.md).
   # adoptions:
   # - {namespace: prod-shop, until: "2027-01-15T18:00:00Z"}
   breakGlass:
-    # Bind the ClusterRoles release-approver and view to this group in each namespace, as ../people.yaml does.
+    # Bind the ClusterRoles countersign-release-approver and view to this group in each namespace, as ../people.yaml does.
     groups: [sre-oncall]
     reviewWithin: 48h
   # Lets cert-manager renew certificates without an approval.
   # trustedAutomation:
   # - {user: "system:serviceaccount:cert-manager:cert-manager", may: [RotateSecrets]}
 ---
-# The test that each Release has to name. Add one for your error rate (docs/checks.md).
+# The test that each Release has to name. Add one for your error rate (docs/user-guide/checks.md).
 apiVersion: countersign.dev/v1alpha2
 kind: CheckTemplate
 metadata:

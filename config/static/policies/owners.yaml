@@ -25,8 +25,8 @@ spec:
   - name: decides-who-decides
     expression: >-
       request.resource.resource == 'approvalpolicies' || [object, oldObject].exists(o, o != null && (
-      o.metadata.name.startsWith('countersign-') || o.metadata.name == 'policy-owner' ||
-      (has(o.roleRef) && (o.roleRef.name.startsWith('countersign-') || o.roleRef.name == 'policy-owner'))))
+      o.metadata.name.startsWith('countersign-') || o.metadata.name == 'countersign-policy-owner' ||
+      (has(o.roleRef) && (o.roleRef.name.startsWith('countersign-') || o.roleRef.name == 'countersign-policy-owner'))))
   variables:
   - name: owners
     expression: "['countersign:policy-owners', 'countersign:installers']"

@@ -143,7 +143,7 @@ func (a *Actor) doAction(ctx context.Context, rel *v1alpha2.Release, action effe
 	case effect.RestoreOriginal:
 		return a.restoreOriginal(ctx, rel, action)
 	case effect.CopyConfig:
-		return a.copyConfig(ctx, rel, action.ConfigCopy)
+		return a.copyConfig(ctx, rel, action.ConfigSnapshot)
 	case effect.RotateSecret:
 		return a.rotateSecret(ctx, rel, action)
 	case effect.MarkConfig:

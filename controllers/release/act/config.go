@@ -29,7 +29,7 @@ const direct = client.DisableReadYourWritesConsistency
 // does not exist, the copy is empty.
 //
 //guard:i1
-func (a *Actor) copyConfig(ctx context.Context, rel *v1alpha2.Release, c v1alpha2.ConfigCopy) error {
+func (a *Actor) copyConfig(ctx context.Context, rel *v1alpha2.Release, c v1alpha2.ConfigSnapshot) error {
 	source, hash, err := a.readConfig(ctx, rel.Namespace, c.Original())
 	if err != nil {
 		return err
@@ -83,7 +83,7 @@ func (a *Actor) restoreOriginal(ctx context.Context, rel *v1alpha2.Release, r ef
 // controllers for other types ignore it.
 //
 //guard:i1
-func copyOf(rel *v1alpha2.Release, c v1alpha2.ConfigCopy, source client.Object) client.Object {
+func copyOf(rel *v1alpha2.Release, c v1alpha2.ConfigSnapshot, source client.Object) client.Object {
 	meta := metav1.ObjectMeta{
 		Namespace:   rel.Namespace,
 		Name:        c.Copy,
@@ -116,7 +116,7 @@ func (a *Actor) readConfig(ctx context.Context, namespace string, ref v1alpha2.C
 // since the approval.
 //
 //guard:i1
-func (a *Actor) verifyConfig(ctx context.Context, namespace string, config []v1alpha2.ConfigCopy) error {
+func (a *Actor) verifyConfig(ctx context.Context, namespace string, config []v1alpha2.ConfigSnapshot) error {
 	for _, c := range config {
 		if c.Rotates { // its original may rotate at any time
 			if _, _, err := a.rotatingCopy(ctx, namespace, c); err != nil {

@@ -36,9 +36,9 @@ func password(value string) *corev1.Secret {
 	return &corev1.Secret{ObjectMeta: inProd("password"), Type: corev1.SecretTypeServiceAccountToken, Data: map[string][]byte{"a": []byte(value)}}
 }
 
-func wanted(t *testing.T, o client.Object) v1alpha2.ConfigCopy {
+func wanted(t *testing.T, o client.Object) v1alpha2.ConfigSnapshot {
 	t.Helper()
-	c := v1alpha2.ConfigCopy{Kind: v1alpha2.ConfigMap, Name: o.GetName(), Copy: "copy-of-" + o.GetName()}
+	c := v1alpha2.ConfigSnapshot{Kind: v1alpha2.ConfigMap, Name: o.GetName(), Copy: "copy-of-" + o.GetName()}
 	switch o := o.(type) {
 	case *corev1.ConfigMap:
 		c.Hash = hasher.ConfigMap(o)
@@ -60,7 +60,7 @@ func configCluster(t *testing.T, objects ...client.Object) *cluster {
 
 func TestCopyConfig(t *testing.T) {
 	c := configCluster(t, settings("x"), password("y"))
-	c.must(release(), effect.CopyConfig{ConfigCopy: wanted(t, settings("x"))}, effect.CopyConfig{ConfigCopy: wanted(t, password("y"))})
+	c.must(release(), effect.CopyConfig{ConfigSnapshot: wanted(t, settings("x"))}, effect.CopyConfig{ConfigSnapshot: wanted(t, password("y"))})
 	m, s := get[corev1.ConfigMap](c, "copy-of-settings"), get[corev1.Secret](c, "copy-of-password")
 	if m.Data["a"] != "x" || m.BinaryData["b"][0] != 1 || m.Immutable == nil || !*m.Immutable {
 		t.Errorf("the copy of the ConfigMap is %+v", m)
@@ -82,16 +82,16 @@ func TestCopyConfig(t *testing.T) {
 func TestCopyConfigThatChanged(t *testing.T) {
 	for name, row := range map[string]struct {
 		there client.Object
-		want  v1alpha2.ConfigCopy
+		want  v1alpha2.ConfigSnapshot
 	}{
 		"ConfigMap":     {settings("evil"), wanted(t, settings("x"))},
 		"ConfigMapGone": {password("y"), wanted(t, settings("x"))},
 		"Secret":        {password("evil"), wanted(t, password("y"))},
-		"NoHash":        {settings("x"), v1alpha2.ConfigCopy{Kind: v1alpha2.ConfigMap, Name: "settings", Copy: "copy"}},
+		"NoHash":        {settings("x"), v1alpha2.ConfigSnapshot{Kind: v1alpha2.ConfigMap, Name: "settings", Copy: "copy"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			c := configCluster(t, row.there)
-			if err := c.carry(release(), effect.CopyConfig{ConfigCopy: row.want}); !errors.Is(err, act.ErrConfigChanged) || len(c.writes) > 0 {
+			if err := c.carry(release(), effect.CopyConfig{ConfigSnapshot: row.want}); !errors.Is(err, act.ErrConfigChanged) || len(c.writes) > 0 {
 				t.Errorf("got %v, and it wrote %v", err, c.writes)
 			}
 		})
@@ -103,7 +103,7 @@ func TestCopyConfigThatChanged(t *testing.T) {
 func TestCopyOfAMissingObject(t *testing.T) {
 	c := configCluster(t)
 	nothing := wanted(t, &corev1.Secret{ObjectMeta: inProd("password")})
-	c.must(release(), effect.CopyConfig{ConfigCopy: nothing})
+	c.must(release(), effect.CopyConfig{ConfigSnapshot: nothing})
 	if s := get[corev1.Secret](c, nothing.Copy); len(s.Data) > 0 || !*s.Immutable {
 		t.Errorf("the copy is %+v", s)
 	}
@@ -112,8 +112,8 @@ func TestCopyOfAMissingObject(t *testing.T) {
 // A promotion stops if the data of a ConfigMap, a Secret or a copy differs from the approved
 // data.
 func TestConfigIsReadBeforeTheSwitch(t *testing.T) {
-	want := []v1alpha2.ConfigCopy{wanted(t, settings("x")), wanted(t, password("y"))}
-	stored := func(c v1alpha2.ConfigCopy, o client.Object) client.Object { o.SetName(c.Copy); return o }
+	want := []v1alpha2.ConfigSnapshot{wanted(t, settings("x")), wanted(t, password("y"))}
+	stored := func(c v1alpha2.ConfigSnapshot, o client.Object) client.Object { o.SetName(c.Copy); return o }
 	all := func() map[string]client.Object {
 		return map[string]client.Object{
 			"settings": settings("x"), "password": password("y"),

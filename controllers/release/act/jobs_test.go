@@ -22,7 +22,7 @@ import (
 func createJob() effect.CreateJob {
 	return effect.CreateJob{
 		Name: "shop-e2e-1", Color: v1alpha2.Green, Task: world.Task{Check: "e2e", Digest: "sha256:0"}, Targets: []jobrun.Target{{Pod: "shop-green-1", IP: "10.0.0.1"}},
-		Config: []v1alpha2.ConfigCopy{{Kind: v1alpha2.Secret, Name: "password", Copy: "copy-of-password"}},
+		Config: []v1alpha2.ConfigSnapshot{{Kind: v1alpha2.Secret, Name: "password", Copy: "copy-of-password"}},
 		Spec: &v1alpha2.JobCheck{BackoffLimit: 2, Template: runtime.RawExtension{Raw: []byte(`{
 			"metadata":{"labels":{"app":"test"}},
 			"spec":{"initContainers":[{"name":"first","image":"i"}],"containers":[{"name":"test","image":"test:1",

@@ -17,7 +17,7 @@ import (
 //
 //guard:i1
 func (a *Actor) rotateSecret(ctx context.Context, rel *v1alpha2.Release, r effect.RotateSecret) error {
-	copied, seal, err := a.rotatingCopy(ctx, rel.Namespace, r.ConfigCopy)
+	copied, seal, err := a.rotatingCopy(ctx, rel.Namespace, r.ConfigSnapshot)
 	if err != nil {
 		return err
 	}
@@ -53,7 +53,7 @@ func (a *Actor) rotateSecret(ctx context.Context, rel *v1alpha2.Release, r effec
 // the operator's rotations.
 //
 //guard:i1
-func (a *Actor) rotatingCopy(ctx context.Context, namespace string, c v1alpha2.ConfigCopy) (*corev1.Secret, configcopy.Seal, error) {
+func (a *Actor) rotatingCopy(ctx context.Context, namespace string, c v1alpha2.ConfigSnapshot) (*corev1.Secret, configcopy.Seal, error) {
 	object, _, err := a.readConfig(ctx, namespace, v1alpha2.ConfigRef{Kind: v1alpha2.Secret, Name: c.Copy})
 	if err != nil {
 		return nil, configcopy.Seal{}, err

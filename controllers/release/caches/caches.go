@@ -390,7 +390,7 @@ func ConfigKeys(rel *v1alpha2.Release) []string {
 	}
 
 	// The spec does not say what the template of a source uses, but the status does.
-	var inStatus []v1alpha2.ConfigCopy
+	var inStatus []v1alpha2.ConfigSnapshot
 	switch st := rel.Status; {
 	case len(rel.References())+len(hookUses) == 0:
 	case st.Candidate != nil:
@@ -412,7 +412,7 @@ func ConfigKeys(rel *v1alpha2.Release) []string {
 	return keys
 }
 
-func promotedConfig(st *v1alpha2.ReleaseStatus) (config []v1alpha2.ConfigCopy) {
+func promotedConfig(st *v1alpha2.ReleaseStatus) (config []v1alpha2.ConfigSnapshot) {
 	if st.Active != nil {
 		config = append(config, st.Active.Config...)
 	}

@@ -129,7 +129,7 @@ func TestLargeObjects(t *testing.T) {
 }
 
 // The Releases of one namespace leave most of the operator's memory to others, even if all of
-// them are large. docs/performance.md documents the limit.
+// them are large. docs/operations/performance.md documents the limit.
 func TestNamespace(t *testing.T) {
 	t.Run("sec/107", func(t *testing.T) {
 		const promised = 100 << 20

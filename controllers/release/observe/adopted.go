@@ -64,7 +64,7 @@ func (o *Observer) readInitialRevision(ctx context.Context, w *world.World) erro
 	initial.Config, initial.Missing = apply.ResolveCopies(w, initial.Revision, used)
 	for _, c := range initial.Config {
 		isDeleted := !w.Originals[c.Original()].Exists && !c.Absent
-		isInSpec := slices.ContainsFunc(w.Config.Wanted, func(wanted v1alpha2.ConfigCopy) bool { return wanted.Original() == c.Original() })
+		isInSpec := slices.ContainsFunc(w.Config.Wanted, func(wanted v1alpha2.ConfigSnapshot) bool { return wanted.Original() == c.Original() })
 		if isDeleted && !isInSpec {
 			initial.CopiesOfDeletedOriginals = append(initial.CopiesOfDeletedOriginals, c)
 		}

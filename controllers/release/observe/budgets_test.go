@@ -57,7 +57,7 @@ func TestTheBudgetOfAnInPlaceWorkloadWouldCountSteps(t *testing.T) {
 	if found := look(t, observer(r, r, nil, key), rel).SharedBudgets; len(found) > 0 {
 		t.Errorf("without steps, it finds %v", found)
 	}
-	rel.Spec.PrePromotionJobs = []v1alpha2.Step{{Name: "migrate", Args: []string{"migrate"}}}
+	rel.Spec.PrePromotionJobs = []v1alpha2.PrePromotionJob{{Name: "migrate", Args: []string{"migrate"}}}
 	if found := look(t, observer(r, r, nil, key), rel).SharedBudgets; len(found) != 1 || found[0].Name != "shop" {
 		t.Errorf("with a step, it finds %v", found)
 	}

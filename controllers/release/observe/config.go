@@ -51,7 +51,7 @@ func (o *Observer) readOriginals(ctx context.Context, w *world.World, sources []
 func (o *Observer) withDataHashes(changes []configcopy.Change, w *world.World, ref v1alpha2.ConfigRef) []configcopy.Change {
 	changes = slices.Clone(changes)
 	for _, known := range w.KnownRevisions(&w.Release.Status) {
-		k := slices.IndexFunc(known.Config, func(c v1alpha2.ConfigCopy) bool { return c.Original() == ref })
+		k := slices.IndexFunc(known.Config, func(c v1alpha2.ConfigSnapshot) bool { return c.Original() == ref })
 		if k < 0 || len(changes) == 0 {
 			continue
 		}

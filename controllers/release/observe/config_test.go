@@ -137,7 +137,7 @@ func TestCopies(t *testing.T) {
 	wanted := look(t, observer(r, r, nil, key), configured()).Config.Wanted[0].Copy
 	unused := "shop-settings-" + strings.Repeat("0", 32) + ".countersign-copy"
 	rel := configured()
-	rel.Status.Previous = &v1alpha2.PreviousStatus{RevisionStatus: v1alpha2.RevisionStatus{Config: []v1alpha2.ConfigCopy{{Kind: v1alpha2.ConfigMap, Name: "settings", Copy: "previous", Hash: "h"}}}}
+	rel.Status.Previous = &v1alpha2.PreviousStatus{RevisionStatus: v1alpha2.RevisionStatus{Config: []v1alpha2.ConfigSnapshot{{Kind: v1alpha2.ConfigMap, Name: "settings", Copy: "previous", Hash: "h"}}}}
 	r = newReader(t, settings, configMap(wanted, "one", v1alpha2.ReleaseLabel, "shop"), configMap(unused, "", v1alpha2.ReleaseLabel, "shop", v1alpha2.UnusedLabel, "true"),
 		configMap("previous", "zero"), configMap("own", "", v1alpha2.ReleaseLabel, "shop"), configMap("shop-x-"+strings.Repeat("1", 32)+".countersign-copy", "", v1alpha2.ReleaseLabel, "other"))
 	s := look(t, observer(r, r, nil, key), rel)
@@ -180,7 +180,7 @@ func TestSecretsThatCannotBeRead(t *testing.T) {
 			copied := secret("copied", "p")
 			copied.Labels[v1alpha2.ReleaseLabel] = "shop"
 			rel := configured()
-			rel.Status.Active = &v1alpha2.ActiveStatus{RevisionStatus: v1alpha2.RevisionStatus{Config: []v1alpha2.ConfigCopy{{Kind: v1alpha2.Secret, Name: "password", Copy: "copied", Hash: "h"}}}}
+			rel.Status.Active = &v1alpha2.ActiveStatus{RevisionStatus: v1alpha2.RevisionStatus{Config: []v1alpha2.ConfigSnapshot{{Kind: v1alpha2.Secret, Name: "password", Copy: "copied", Hash: "h"}}}}
 			s := look(t, o(newReader(t, configMap("settings", "one"), secret("password", "p"), copied)), rel)
 			if len(s.Config.Missing) != 1 || !strings.Contains(s.Config.Missing[0], "The operator cannot read Secret password") {
 				t.Errorf("missing: %v", s.Config.Missing)
@@ -269,7 +269,7 @@ func TestChangesSinceActive(t *testing.T) {
 	}
 	settings.Annotations = map[string]string{v1alpha2.ConfigAuthorsAnnotation: text}
 	rel := configured()
-	rel.Status.Active = &v1alpha2.ActiveStatus{RevisionStatus: v1alpha2.RevisionStatus{Config: []v1alpha2.ConfigCopy{{Kind: v1alpha2.ConfigMap, Name: "settings", Hash: approved}}}}
+	rel.Status.Active = &v1alpha2.ActiveStatus{RevisionStatus: v1alpha2.RevisionStatus{Config: []v1alpha2.ConfigSnapshot{{Kind: v1alpha2.ConfigMap, Name: "settings", Hash: approved}}}}
 	r := newReader(t, settings)
 	o := observer(r, r, &observe.Memory{}, key)
 	o.Verifier = receipt.NewVerifier(signer.Public())

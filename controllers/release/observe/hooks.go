@@ -26,7 +26,7 @@ import (
 //guard:i20
 func (o *Observer) readHooks(ctx context.Context, w *world.World, objects *resolved.Objects) (problems []string, err error) {
 	w.Hooks.Writes = map[string]world.HookWrite{}
-	objects.Hooks = map[string]v1alpha2.StepJob{}
+	objects.Hooks = map[string]v1alpha2.JobSpec{}
 	if w.Hooks.InNamespace, err = caches.StoredHooks(ctx, o.Client, w.Release.Namespace); err != nil {
 		return nil, err
 	}
@@ -66,7 +66,7 @@ func (o *Observer) readHooks(ctx context.Context, w *world.World, objects *resol
 // hookJob is the content of a stored Job, with its hash and its signed author.
 type hookJob struct {
 	signedContent
-	job v1alpha2.StepJob
+	job v1alpha2.JobSpec
 }
 
 // readHookJob reads a stored Job once.

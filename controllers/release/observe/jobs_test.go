@@ -216,7 +216,7 @@ func TestOnlyAnUndisturbedPodGivesAJobItsResult(t *testing.T) {
 		tc.change(p)
 		rel := release()
 		rel.UID = "u"
-		rel.Status.PrePromotionJobs = []v1alpha2.StepStatus{{Name: "migrate", Job: v1alpha2.JobStatus{Name: j.Name}}}
+		rel.Status.PrePromotionJobs = []v1alpha2.PrePromotionJobStatus{{Name: "migrate", Job: v1alpha2.JobStatus{Name: j.Name}}}
 		s, err := readWorld(t, rel, newReader(t, j), newReader(t, p))
 		if err != nil || s.Jobs[0].HasNoResult == tc.hasResult {
 			t.Errorf("%s: it sees %+v, %v", name, s.Jobs, err)

@@ -184,13 +184,13 @@ func (o *Observer) readRestoredCopies(ctx context.Context, w *world.World) error
 // name the copies. Such a copy has no Name and no Hash yet.
 //
 //guard:i1
-func copiesUsedBy(restored revision.Revision, release string) []v1alpha2.ConfigCopy {
+func copiesUsedBy(restored revision.Revision, release string) []v1alpha2.ConfigSnapshot {
 	copies := slices.Clone(restored.Config)
 	for _, workload := range restored.Workloads {
 		for _, used := range configcopy.Sources(*workload.Pod()) {
-			isSame := func(c v1alpha2.ConfigCopy) bool { return c.Kind == used.Kind && c.Copy == used.Name }
+			isSame := func(c v1alpha2.ConfigSnapshot) bool { return c.Kind == used.Kind && c.Copy == used.Name }
 			if configcopy.IsCopyName(release, used.Name) && !slices.ContainsFunc(copies, isSame) {
-				copies = append(copies, v1alpha2.ConfigCopy{Kind: used.Kind, Copy: used.Name})
+				copies = append(copies, v1alpha2.ConfigSnapshot{Kind: used.Kind, Copy: used.Name})
 			}
 		}
 	}

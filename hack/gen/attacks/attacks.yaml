@@ -274,7 +274,7 @@ rules:
     attack: calls the webhook directly to get a signed receipt
     outcome: the API server accepts a vote only if its receipt names the requester
     defense: policy votes-are-personal; NetworkPolicy; --webhook-client-ca; the webhook's account, which cannot write
-    residual: "if votes-are-personal is deleted too, a signed receipt counts, but the self-test then stops all promotions until you install it again: replace the keys first (docs/recovery.md)"
+    residual: "if votes-are-personal is deleted too, a signed receipt counts, but the self-test then stops all promotions until you install it again: replace the keys first (docs/operations/recovery.md)"
   - id: sec/57
     attacker: root of etcd
     attack: restores a backup with old approvals
@@ -436,7 +436,7 @@ rules:
     attack: redirects or replays a login to the web pages, or forges their cookies
     outcome: state, nonce and PKCE tie a login to one browser, and cookies are encrypted for one site
     defense: cmd/countersign-web/server
-    residual: "a stolen cookie works until its token expires: docs/web.md"
+    residual: "a stolen cookie works until its token expires: docs/operations/web-ui.md"
   - id: sec/230
     attacker: outsider
     attack: connects to kubectl countersign web from another site or another account of the machine
@@ -460,7 +460,7 @@ rules:
     attacker: cluster-admin
     attack: makes an ApprovalPolicy less strict
     outcome: the policies at the switch judge the votes, and the AuditRecord keeps these policies; with config/static, only policy owners can change them
-    defense: internal/approval; role policy-owner; config/static
+    defense: internal/approval; role countersign-policy-owner; config/static
     residual: policy owners
   - id: sec/85
     attacker: author
@@ -826,7 +826,7 @@ rules:
     attack: creates a Pod with the labels of the active revision while the policies are not installed
     outcome: the operator deletes the Pod, and the status names it until then
     defense: internal/rollout
-    residual: docs/recovery.md says how to find a Pod that also copies the owner
+    residual: docs/operations/recovery.md says how to find a Pod that also copies the owner
   - id: sec/701
     attacker: developer
     attack: creates a ReplicaSet, Deployment, Job or Pod with the labels of a Release before the namespace has its label, and uses it after a promotion
@@ -900,7 +900,7 @@ rules:
     attacker: developer
     attack: deletes the Release or its objects, to avoid approvals
     outcome: deleting a Release needs a role that edit does not include, and its objects stay protected until the deletion is complete
-    defense: role release-owner; policies only-releases-route-traffic, workloads-run-as-approved
+    defense: role countersign-release-owner; policies only-releases-route-traffic, workloads-run-as-approved
     residual: people who can delete namespaces
   - id: sec/66
     attacker: developer, approver, bot
@@ -912,7 +912,7 @@ rules:
     attack: creates a deleted Release again and changes its Deployment, which is still active
     outcome: Pods are protected as soon as a Release owns the Service that selects them
     defense: policy no-unapproved-pods, which recognizes the old Deployment by its selector
-    residual: until the first promotion, the old Deployment can be deleted, and its team can change it if the new Release has another name or adopts it (docs/adoption.md)
+    residual: until the first promotion, the old Deployment can be deleted, and its team can change it if the new Release has another name or adopts it (docs/user-guide/onboarding.md)
   - id: sec/115
     attacker: developer
     attack: applies a new spec while the Service of a deleted Release still selects the candidate's color
@@ -1248,7 +1248,7 @@ rules:
     attacker: any
     attack: follows the advice of reason NameTaken and deletes a production Service or Release
     outcome: the message suggests another Service, or to ask the owner of the Release
-    defense: internal/rollout; docs/troubleshooting.md
+    defense: internal/rollout; docs/operations/troubleshooting.md
   - id: sec/135
     attacker: author
     attack: writes a fake approval into the path of a check, which the operator repeats in an event
@@ -1457,7 +1457,7 @@ rules:
     attack: proposes a change whose page takes more memory than the server has
     outcome: each page has limits for what it reads and writes. People can only reject a larger change there
     defense: internal/client/pages
-    residual: "many large Releases slow down the lists of the whole cluster: docs/web.md"
+    residual: "many large Releases slow down the lists of the whole cluster: docs/operations/web-ui.md"
   - id: sec/970
     attacker: tenant
     attack: creates a small Helm release Secret whose YAML aliases expand to hundreds of megabytes
@@ -1593,7 +1593,7 @@ attempts:
   attack: leaves out required checks by replace, patch and server-side apply
   outcome: refused
 - attacker: namespace admin
-  attack: binds role `release-approver` to their own account, and deletes the ReleaseIndex
+  attack: binds role `countersign-release-approver` to their own account, and deletes the ReleaseIndex
   outcome: refused
 - attacker: namespace admin
   attack: creates ControllerRevisions with 460,000 empty containers each

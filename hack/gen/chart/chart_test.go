@@ -473,7 +473,7 @@ func TestWrongValues(t *testing.T) {
 
 func TestNotes(t *testing.T) {
 	for values, want := range map[string]string{
-		"": "kubectl create rolebinding approvers -n default --clusterrole=release-approver", "firstPolicy: {create: false}": "kubectl get approvalpolicies",
+		"": "kubectl create rolebinding approvers -n default --clusterrole=countersign-release-approver", "firstPolicy: {create: false}": "kubectl get approvalpolicies",
 	} {
 		_, notes, err := render(t, "release-tools", values)
 		if err != nil {

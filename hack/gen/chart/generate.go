@@ -307,7 +307,7 @@ func generate(root string) (map[string][]byte, error) {
 	if err := watching(root, files); err != nil {
 		return nil, err
 	}
-	name := "docs/values.md"
+	name := "docs/reference/helm-values.md"
 	page, err := os.ReadFile(filepath.Join(root, name))
 	if err != nil {
 		return nil, err

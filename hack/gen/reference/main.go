@@ -3,7 +3,7 @@
 
 // Command reference writes the tables of events and metrics into a page, between their markers.
 //
-//	hack/run gen/reference docs/observability.md
+//	hack/run gen/reference docs/operations/monitoring.md
 package main
 
 import (

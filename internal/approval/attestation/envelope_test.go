@@ -147,7 +147,7 @@ func FuzzOpen(f *testing.F) {
 	})
 }
 
-// cosign 3.1 wrote these files, with the command in docs/attestations.md.
+// cosign 3.1 wrote these files, with the command in docs/security/attestations.md.
 func TestOpenReadsTheBundleOfCosign(t *testing.T) {
 	bundle, _ := os.ReadFile("testdata/bundle.json")
 	text, _ := os.ReadFile("testdata/cosign.pub")

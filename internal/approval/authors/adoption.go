@@ -33,7 +33,7 @@ func (o Objects) unseenTemplates() (unknown v1alpha2.UnknownAuthors) {
 // Helm recreates its hooks in each apply, so a hook is never that old. The result names such a hook before the excusable objects.
 //
 //guard:i6
-func Adopt(r Record, config []v1alpha2.ConfigCopy, writes Writes) (next Record, isExcused bool) {
+func Adopt(r Record, config []v1alpha2.ConfigSnapshot, writes Writes) (next Record, isExcused bool) {
 	if writes.Objects.Active != nil && !r.onlyReturningConfigIsUnsigned(config, writes) {
 		return r, false
 	}
@@ -51,7 +51,7 @@ func Adopt(r Record, config []v1alpha2.ConfigCopy, writes Writes) (next Record, 
 // onlyReturningConfigIsUnsigned reports whether such objects are the only reason for an unknown author.
 //
 //guard:i6
-func (r Record) onlyReturningConfigIsUnsigned(config []v1alpha2.ConfigCopy, writes Writes) bool {
+func (r Record) onlyReturningConfigIsUnsigned(config []v1alpha2.ConfigSnapshot, writes Writes) bool {
 	if len(r.Unsigned) == 0 || len(r.Names) == 0 || writes.Git.Attested.Release {
 		return false
 	}

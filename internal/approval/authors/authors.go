@@ -78,7 +78,7 @@ type Writes struct {
 // Versions of the candidate that this one has just replaced, if any.
 //
 //guard:i6
-func Next(previous Record, writes Writes, replaced []v1alpha2.ConfigCopy) Record {
+func Next(previous Record, writes Writes, replaced []v1alpha2.ConfigSnapshot) Record {
 	git := writes.attested()
 	resets := slices.Concat(writes.Objects.resets(replaced), writes.Objects.routeResets(previous.Routes))
 

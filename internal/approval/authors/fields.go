@@ -180,7 +180,7 @@ func isBoilerplate(change jsondiff.Difference) bool {
 }
 
 // configFields returns the content of a ConfigMap or Secret without its names. It is nil for the zero value.
-func configFields(r *revision.Revision, config v1alpha2.ConfigCopy) map[string]any {
+func configFields(r *revision.Revision, config v1alpha2.ConfigSnapshot) map[string]any {
 	if config.Name == "" {
 		return nil
 	}
@@ -198,7 +198,7 @@ func configFields(r *revision.Revision, config v1alpha2.ConfigCopy) map[string]a
 // change, so that can be a removed object whose reference now has the new name.
 //
 //guard:i6
-func predecessorOf(config v1alpha2.ConfigCopy, before, after []v1alpha2.ConfigCopy, references []jsondiff.Difference) v1alpha2.ConfigCopy {
+func predecessorOf(config v1alpha2.ConfigSnapshot, before, after []v1alpha2.ConfigSnapshot, references []jsondiff.Difference) v1alpha2.ConfigSnapshot {
 	if same, found := versionOf(config.Original(), before); found {
 		return same
 	}
@@ -215,7 +215,7 @@ func predecessorOf(config v1alpha2.ConfigCopy, before, after []v1alpha2.ConfigCo
 			return old
 		}
 	}
-	return v1alpha2.ConfigCopy{}
+	return v1alpha2.ConfigSnapshot{}
 }
 
 // hashField returns a hash of a field's new value, and one of each changed setting in it if both versions are known.

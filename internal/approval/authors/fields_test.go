@@ -20,7 +20,7 @@ func TestRevisionsThatMakeTheSameChangeShareAHash(t *testing.T) {
 		return &revision.Revision{
 			Workloads: []v1alpha2.Workload{{Kind: v1alpha2.Deployment, Strategy: v1alpha2.BlueGreen, Name: "shop", Template: podWith("app:" + tag)}},
 			Images:    []string{"app:" + tag + "@sha256:" + tag},
-			Config:    []v1alpha2.ConfigCopy{{Kind: v1alpha2.ConfigMap, Name: configMap, Hash: configMap}},
+			Config:    []v1alpha2.ConfigSnapshot{{Kind: v1alpha2.ConfigMap, Name: configMap, Hash: configMap}},
 		}
 	}
 	withoutChecks := version("v1", "settings-a")
@@ -58,8 +58,8 @@ func TestRevisionsThatMakeTheSameChangeShareAHash(t *testing.T) {
 
 func TestTheRemovalOfAKeyOfASecretIsAChange(t *testing.T) {
 	secret := func(keys map[string]string) *revision.Revision {
-		config := v1alpha2.ConfigCopy{Kind: v1alpha2.Secret, Name: "db", Hash: fmt.Sprint(keys)}
-		return &revision.Revision{Config: []v1alpha2.ConfigCopy{config}, SecretKeys: map[string]map[string]string{"db": keys}}
+		config := v1alpha2.ConfigSnapshot{Kind: v1alpha2.Secret, Name: "db", Hash: fmt.Sprint(keys)}
+		return &revision.Revision{Config: []v1alpha2.ConfigSnapshot{config}, SecretKeys: map[string]map[string]string{"db": keys}}
 	}
 	active := secret(map[string]string{"user": "1", "tls": "1"})
 	removal := sets.New(HashChanges(active, secret(map[string]string{"user": "1"}), nil)...)

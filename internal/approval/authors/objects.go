@@ -17,7 +17,7 @@ type Objects struct {
 	// Changed are the objects that differ from the active revision.
 	Changed []ChangedObject
 	// Newest and RollbackTarget are the Versions of these revisions.
-	Newest, RollbackTarget []v1alpha2.ConfigCopy
+	Newest, RollbackTarget []v1alpha2.ConfigSnapshot
 	// Optional are the newest revision's sources that may be absent.
 	Optional []v1alpha2.ConfigRef
 	// Uncopied are the ConfigMaps and Secrets that Pods use without a snapshot.
@@ -42,10 +42,10 @@ type ChangedObject struct {
 }
 
 // Versions adds the sources of a revision to its ConfigMaps and Secrets, because the same rules find their authors.
-func Versions(config []v1alpha2.ConfigCopy, sources []v1alpha2.Source) []v1alpha2.ConfigCopy {
+func Versions(config []v1alpha2.ConfigSnapshot, sources []v1alpha2.Source) []v1alpha2.ConfigSnapshot {
 	all := slices.Clone(config)
 	for _, source := range sources {
-		all = append(all, v1alpha2.ConfigCopy{Kind: source.Kind, Name: source.Name, Hash: source.Hash})
+		all = append(all, v1alpha2.ConfigSnapshot{Kind: source.Kind, Name: source.Name, Hash: source.Hash})
 	}
 	return all
 }
@@ -154,8 +154,8 @@ type reset struct {
 // ConfigMap or workload that only the candidate had, and a recreated optional workload that only the candidate lacked.
 //
 //guard:i6
-func (o Objects) resets(replaced []v1alpha2.ConfigCopy) (all []reset) {
-	var active []v1alpha2.ConfigCopy
+func (o Objects) resets(replaced []v1alpha2.ConfigSnapshot) (all []reset) {
+	var active []v1alpha2.ConfigSnapshot
 	if o.Active != nil {
 		active = Versions(o.Active.Config, o.Active.Sources)
 	}
@@ -206,11 +206,11 @@ func (o Objects) isInRollbackTarget(object v1alpha2.Source) bool {
 	return found && old.Hash == object.Hash
 }
 
-func versionOf(ref v1alpha2.ConfigRef, versions []v1alpha2.ConfigCopy) (version v1alpha2.ConfigCopy, found bool) {
+func versionOf(ref v1alpha2.ConfigRef, versions []v1alpha2.ConfigSnapshot) (version v1alpha2.ConfigSnapshot, found bool) {
 	for _, version := range versions {
 		if version.Original() == ref {
 			return version, true
 		}
 	}
-	return v1alpha2.ConfigCopy{}, false
+	return v1alpha2.ConfigSnapshot{}, false
 }

@@ -32,7 +32,7 @@ type Receipts struct {
 	// Hooks are the objects that Helm or Argo CD recreates in each apply. Kept are those whose content comes from a stored revision.
 	Hooks, Kept []v1alpha2.ConfigRef
 	// Config has the snapshots that the next approval covers.
-	Config  []v1alpha2.ConfigCopy
+	Config  []v1alpha2.ConfigSnapshot
 	Secrets configcopy.Secrets
 	// Promoted is the active revision in the stored status, or nil.
 	Promoted *v1alpha2.ActiveStatus
@@ -85,8 +85,8 @@ func (r Receipts) wasCreatedAgain(ref v1alpha2.ConfigRef) bool {
 //
 //guard:i6
 func (r Receipts) rotatesWithoutAuthor(ref v1alpha2.ConfigRef) bool {
-	isRotatingCopy := func(c v1alpha2.ConfigCopy) bool { return c.Original() == ref && c.Rotates }
-	isFixedCopy := func(c v1alpha2.ConfigCopy) bool { return c.Original() == ref && !c.Rotates }
+	isRotatingCopy := func(c v1alpha2.ConfigSnapshot) bool { return c.Original() == ref && c.Rotates }
+	isFixedCopy := func(c v1alpha2.ConfigSnapshot) bool { return c.Original() == ref && !c.Rotates }
 	active := r.Promoted
 	hadFixedValues := active != nil && slices.ContainsFunc(active.Config, isFixedCopy)
 	return slices.ContainsFunc(r.Config, isRotatingCopy) && !hadFixedValues

@@ -2,7 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // Package identity decides who may vote: a person who signed in personally. The platform team
-// configures both parts (docs/identity.md), and the admission policies repeat them.
+// configures both parts (docs/security/authentication.md), and the admission policies repeat them.
 //
 // A Rule says which usernames belong to people, because Kubernetes cannot tell. Every other user is
 // a program: it cannot vote, and its changes have an unknown author. By default:

@@ -42,7 +42,7 @@ func ParseLogins(text string) (Logins, error) {
 		return nil, fmt.Errorf("--logins is not a JSON object such as %s: %w", DefaultLogins, err)
 	}
 	if len(logins) == 0 {
-		return nil, errors.New("--logins is empty, so nobody could vote; leave it out, or see docs/identity.md")
+		return nil, errors.New("--logins is empty, so nobody could vote; leave it out, or see docs/security/authentication.md")
 	}
 	for key, prefix := range logins {
 		if key == "" || !safeLogin.MatchString(key) || !safeLogin.MatchString(prefix) {

@@ -105,7 +105,7 @@ func ExportCluster(ctx context.Context, c client.Reader, dir string) (int64, err
 	var newest int64
 	for stored, err := range paging.List[*v1alpha2.AuditRecord](ctx, c, &v1alpha2.AuditRecordList{}, paging.Limits{PageSize: pageSize}) {
 		if apierrors.IsForbidden(err) {
-			err = fmt.Errorf("%w\nThe ClusterRole release-auditor allows this", err)
+			err = fmt.Errorf("%w\nThe ClusterRole countersign-release-auditor allows this", err)
 		}
 		if err != nil {
 			return 0, errors.Join(w.savePending(), fmt.Errorf("list the AuditRecords: %w", err))

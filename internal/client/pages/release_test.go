@@ -40,7 +40,7 @@ func TestPageShowsHealthAndUndo(t *testing.T) {
 
 func TestPageShowsStepsAndWorkloads(t *testing.T) {
 	w := &view.World{Now: time.Now(), Person: &view.Person{User: "erin@example.com"}}
-	w.Release.Spec = v1alpha2.ReleaseSpec{Services: []v1alpha2.ServiceRef{{Name: "shop"}}, PrePromotionJobs: []v1alpha2.Step{{Name: "migrate"}}}
+	w.Release.Spec = v1alpha2.ReleaseSpec{Services: []v1alpha2.ServiceRef{{Name: "shop"}}, PrePromotionJobs: []v1alpha2.PrePromotionJob{{Name: "migrate"}}}
 	st := &w.Release.Status
 	st.Candidate = &v1alpha2.CandidateStatus{Color: v1alpha2.Green, Digest: "sha256:2", Size: v1alpha2.NoSize}
 	st.Candidate.SpecHash, _ = digest.SpecHash(w.Release.Spec)

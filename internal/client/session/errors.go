@@ -30,9 +30,9 @@ var (
 func roleFor(verb, resource string) string {
 	switch {
 	case resource == "releases" && verb == "patch":
-		return "release-approver"
+		return "countersign-release-approver"
 	case resource == "releases" || resource == "approvalpolicies":
-		return "release-viewer"
+		return "countersign-release-viewer"
 	}
 	return "view"
 }
@@ -46,7 +46,7 @@ func (s *Session) Explain(err error, verb, resource string) error {
 	case IsUninstalled(err):
 		return errors.New("Countersign is not installed on this cluster\n" +
 			"Install it, or choose another cluster: kubectl config get-contexts\n" +
-			"If it runs Countersign 0.3.0 or earlier, use the plugin of that version (docs/migration.md)")
+			"If it runs Countersign 0.3.0 or earlier, use the plugin of that version (docs/operations/migration.md)")
 	case apierrors.IsUnauthorized(err) || strings.Contains(message, "getting credentials"):
 		return fmt.Errorf("%w\nLog in again, then check your user: kubectl auth whoami\nDetails: %w", ErrLogin, err)
 	case apierrors.IsForbidden(err) && isAdmissionDenial(message):
@@ -55,7 +55,7 @@ func (s *Session) Explain(err error, verb, resource string) error {
 		return s.explainMissingRole(err, verb, resource)
 	case strings.Contains(message, "failed calling webhook"):
 		return fmt.Errorf("%w\nRollbacks still work, also with kubectl countersign rollback\n"+
-			"Ask the platform team to restore the webhook (docs/recovery.md)\nDetails: %w", ErrNoWebhook, err)
+			"Ask the platform team to restore the webhook (docs/operations/recovery.md)\nDetails: %w", ErrNoWebhook, err)
 	case apierrors.IsConflict(err):
 		return fmt.Errorf("another user or program changed the object at the same time\nRun the command again\nDetails: %w", err)
 	}

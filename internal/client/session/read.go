@@ -219,7 +219,7 @@ func (s *Session) ReadPolicies(ctx context.Context, w *view.World) error {
 	w.PoliciesHidden = apierrors.IsForbidden(err)
 	if w.PoliciesHidden {
 		w.NoteUnread("You are not allowed to list ApprovalPolicies, so you cannot see whose approvals count. " +
-			"Ask an administrator for a ClusterRoleBinding to ClusterRole policy-viewer")
+			"Ask an administrator for a ClusterRoleBinding to ClusterRole countersign-policy-viewer")
 		return nil
 	}
 	return s.Explain(err, "list", "approvalpolicies")

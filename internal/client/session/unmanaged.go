@@ -28,7 +28,7 @@ func (s *Session) Others(ctx context.Context, w *view.World) (*view.Others, erro
 	o := &view.Others{Namespace: s.Namespace}
 	notAllowedToList := func(resource string) (*view.Others, error) {
 		o.Unread = fmt.Sprintf("You are not allowed to list %s, so the other workloads of namespace %s are unknown. "+
-			"That requires ClusterRole auditor", resource, s.Namespace)
+			"That requires ClusterRole countersign-auditor", resource, s.Namespace)
 		return o, nil
 	}
 	if w.PoliciesHidden {

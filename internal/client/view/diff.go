@@ -237,7 +237,7 @@ func secretNotes(r *revision.Revision) (notes []string) {
 }
 
 // rotationNotes tells approvers what they accept with each Secret that rotates.
-func rotationNotes(config []v1alpha2.ConfigCopy) (notes []string) {
+func rotationNotes(config []v1alpha2.ConfigSnapshot) (notes []string) {
 	for _, c := range config {
 		if c.Rotates {
 			notes = append(notes, fmt.Sprintf("Secret %s rotates: trusted programs change its values without an approval. "+

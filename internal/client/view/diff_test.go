@@ -25,8 +25,8 @@ func podOf(image string) corev1.PodTemplateSpec {
 	return corev1.PodTemplateSpec{Spec: corev1.PodSpec{Containers: []corev1.Container{{Name: "app", Image: image}}}}
 }
 
-func stepOf(name, image string) v1alpha2.Step {
-	return v1alpha2.Step{Name: name, Job: v1alpha2.StepJob{Template: runtime.RawExtension{Raw: []byte(`{"spec":{"containers":[{"name":"app","image":"` + image + `"}]}}`)}}}
+func stepOf(name, image string) v1alpha2.PrePromotionJob {
+	return v1alpha2.PrePromotionJob{Name: name, Job: v1alpha2.JobSpec{Template: runtime.RawExtension{Raw: []byte(`{"spec":{"containers":[{"name":"app","image":"` + image + `"}]}}`)}}}
 }
 
 func must[T any](v T, err error) T {
@@ -43,9 +43,9 @@ func (w *World) store(r *revision.Revision) string {
 	return stored.Digest
 }
 
-func (w *World) copyOf(name, level string) v1alpha2.ConfigCopy {
+func (w *World) copyOf(name, level string) v1alpha2.ConfigSnapshot {
 	m := &corev1.ConfigMap{Data: map[string]string{"level": level}}
-	c := v1alpha2.ConfigCopy{Kind: v1alpha2.ConfigMap, Name: name, Copy: name + "-" + level, Hash: configcopy.NewHasher(nil).ConfigMap(m)}
+	c := v1alpha2.ConfigSnapshot{Kind: v1alpha2.ConfigMap, Name: name, Copy: name + "-" + level, Hash: configcopy.NewHasher(nil).ConfigMap(m)}
 	w.ConfigMaps[c.Hash] = m
 	return c
 }
@@ -60,7 +60,7 @@ func application(change func(*World, *revision.Revision)) *World {
 		return &appsv1.Deployment{ObjectMeta: metav1.ObjectMeta{Name: name}, Spec: appsv1.DeploymentSpec{Template: podOf(image)}}
 	}
 	resolve := func(level string, workloads ...*appsv1.Deployment) *revision.Revision {
-		objects := revision.Objects{Config: []v1alpha2.ConfigCopy{w.copyOf("log", level), {Kind: v1alpha2.Secret, Name: "key", Copy: "key-" + level, Hash: "hmac-" + level}}}
+		objects := revision.Objects{Config: []v1alpha2.ConfigSnapshot{w.copyOf("log", level), {Kind: v1alpha2.Secret, Name: "key", Copy: "key-" + level, Hash: "hmac-" + level}}}
 		var deployments resolved.Objects
 		rel.Spec.Workloads = nil
 		for _, workload := range workloads {
@@ -71,10 +71,10 @@ func application(change func(*World, *revision.Revision)) *World {
 		return new(revision.New(revision.Owner{Cluster: "cluster", Namespace: "prod", Name: "shop", UID: "uid"}, resolved.From(rel, deployments), must(digest.SpecHash(rel.Spec)), objects))
 	}
 	steady := workload("steady", "app@"+one)
-	rel.Spec.PrePromotionJobs = []v1alpha2.Step{stepOf("migrate", "app@"+one), stepOf("seed", "app@"+one), stepOf("gone", "app@"+one)}
+	rel.Spec.PrePromotionJobs = []v1alpha2.PrePromotionJob{stepOf("migrate", "app@"+one), stepOf("seed", "app@"+one), stepOf("gone", "app@"+one)}
 	active := w.store(resolve("info", steady, workload("mail", "app@"+one), workload("old", "app@"+one)))
 
-	rel.Spec.PrePromotionJobs = []v1alpha2.Step{rel.Spec.PrePromotionJobs[0], stepOf("seed", "app@"+two)}
+	rel.Spec.PrePromotionJobs = []v1alpha2.PrePromotionJob{rel.Spec.PrePromotionJobs[0], stepOf("seed", "app@"+two)}
 	r := resolve("debug", steady, workload("mail", "app@"+two), workload("fresh", "tool:latest"))
 	rel.Status = v1alpha2.ReleaseStatus{Phase: v1alpha2.PhaseAwaitingApproval, WaitingFor: "1 approval from bob or carol", Active: &v1alpha2.ActiveStatus{RevisionStatus: w.Revisions[active].Status()}}
 	if change != nil {
@@ -121,7 +121,7 @@ func TestDiffShowsEachWorkloadAndStep(t *testing.T) {
 func TestNothingShowsTheStepsOfANewerSpec(t *testing.T) {
 	t.Run("sec/780", func(t *testing.T) {
 		w := application(nil)
-		w.Release.Spec.PrePromotionJobs, w.Release.Spec.Irreversible = []v1alpha2.Step{stepOf("harmless", "harmless")}, true
+		w.Release.Spec.PrePromotionJobs, w.Release.Spec.Irreversible = []v1alpha2.PrePromotionJob{stepOf("harmless", "harmless")}, true
 		w.Release.Spec.Services, w.Release.Spec.Template = []v1alpha2.ServiceRef{{Name: "metrics"}}, podOf("harmless")
 		text := DiffOf(w).Text(Style{})
 		contains(t, text, "Somebody has changed the spec, so nobody can approve", "the steps migrate, seed", "Step seed\n", "image: app@"+two)
@@ -159,10 +159,10 @@ func TestDiffSaysWhatItCannotShow(t *testing.T) {
 
 func TestDiffShowsTheConfigMapsOfAnAdoption(t *testing.T) {
 	t.Run("sec/781", func(t *testing.T) {
-		var legacy v1alpha2.ConfigCopy
+		var legacy v1alpha2.ConfigSnapshot
 		w := application(func(w *World, r *revision.Revision) {
 			legacy = w.copyOf("legacy", "never-seen")
-			w.status().Active, r.Adopted = nil, &revision.Revision{Config: []v1alpha2.ConfigCopy{legacy}}
+			w.status().Active, r.Adopted = nil, &revision.Revision{Config: []v1alpha2.ConfigSnapshot{legacy}}
 		})
 		contains(t, DiffOf(w).Text(Style{}), "the rollback target", "Rollback target: ConfigMap legacy\n  + data.level: never-seen", Verified)
 		delete(w.ConfigMaps, legacy.Hash)
@@ -201,7 +201,7 @@ func TestAReviewShowsWhatTheBreakGlassChanged(t *testing.T) {
 func TestStatusShowsWorkloadsAndSteps(t *testing.T) {
 	w := application(nil)
 	st := w.status()
-	st.PrePromotionJobs = []v1alpha2.StepStatus{{Name: "migrate", Digest: st.Active.Digest, State: v1alpha2.StepSucceeded}}
+	st.PrePromotionJobs = []v1alpha2.PrePromotionJobStatus{{Name: "migrate", Digest: st.Active.Digest, State: v1alpha2.JobSucceeded}}
 	st.InPlaceWorkloads = []v1alpha2.InPlaceStatus{
 		{Kind: v1alpha2.Deployment, Name: "mail", Replicas: 2, AvailableReplicas: 1, Message: "a Pod crashes"},
 		{Kind: v1alpha2.CronJobKind, Name: "invoices", UpToDate: true, Suspended: true},
@@ -217,7 +217,7 @@ func TestStatusShowsWorkloadsAndSteps(t *testing.T) {
 	contains(t, ReportOf(w).Text(Style{}), "steps migrate, seed (", "a Pod crashes")
 	contains(t, OverviewOf("prod", []v1alpha2.Release{w.Release}, w.Now).Text(Style{}), "1 approval from bob or carol, then steps migrate, seed")
 
-	st.PrePromotionJobs = []v1alpha2.StepStatus{{Name: "migrate", Digest: st.Candidate.Digest, State: v1alpha2.StepRunning, Job: v1alpha2.JobStatus{Name: "shop-migrate-1"}}}
+	st.PrePromotionJobs = []v1alpha2.PrePromotionJobStatus{{Name: "migrate", Digest: st.Candidate.Digest, State: v1alpha2.JobRunning, Job: v1alpha2.JobStatus{Name: "shop-migrate-1"}}}
 	contains(t, ReportOf(w).Text(Style{}), "step migrate  Running")
 	text = ReportOf(w).Text(Style{Wide: true})
 	contains(t, text, "Running     migrate", "Job shop-migrate-1", "Step seed will run", "Its steps have begun")

@@ -88,11 +88,11 @@ const (
 var worstFirst = []string{StateFail, StateWarn, StatePass, StateInfo}
 
 // askForAuditor is the remedy if the user is not allowed to read what a check needs.
-const askForAuditor = "ask an administrator to bind ClusterRole auditor to you, or to run this command"
+const askForAuditor = "ask an administrator to bind ClusterRole countersign-auditor to you, or to run this command"
 
 // Stopped says what it means that no Pod of the operator is available.
 const Stopped = "The operator is not running. There are no promotions, rollbacks or repairs until you fix it. " +
-	"Active revisions keep serving. To roll back meanwhile: docs/recovery.md, Roll back without the operator"
+	"Active revisions keep serving. To roll back meanwhile: docs/operations/recovery.md, Roll back without the operator"
 
 // OperatorName is the name of the operator's Deployment.
 const OperatorName = "countersign-operator"
@@ -272,16 +272,16 @@ func (c *Checkup) checkLogin(g *Gate) {
 	switch {
 	case g.Logins == nil:
 		c.addFinding(GuardLogin, StateWarn, "You are not allowed to read which identities can approve")
-		c.advise("ask an administrator to bind ClusterRole policy-viewer to you", "")
+		c.advise("ask an administrator to bind ClusterRole countersign-policy-viewer to you", "")
 	case !g.People.IsPerson(g.Person.User): // No warning, because a pipeline could then never pass --strict.
 		c.addFinding(GuardLogin, StateInfo, "%s cannot approve, because this cluster counts the name as automation. "+
-			"If you are a person, see docs/identity.md", g.Person.User)
+			"If you are a person, see docs/security/authentication.md", g.Person.User)
 	case g.Logins.ProvePersonalLogin(g.Person.Extra):
 		c.addFinding(GuardLogin, StatePass, "%s signed in personally and can approve, if a policy allows it", g.Person.User)
 	default:
 		c.addFinding(GuardLogin, StateWarn, "%s cannot approve with these credentials, because they lack %s",
 			g.Person.User, g.Logins.DescribeAccepted())
-		c.advise("sign in with your own SSO account or client certificate; see docs/identity.md", "")
+		c.advise("sign in with your own SSO account or client certificate; see docs/security/authentication.md", "")
 	}
 }
 
@@ -313,8 +313,8 @@ func (c *Checkup) checkGroups(g *Gate) {
 		}
 		c.addFinding(GuardGroups, StateWarn, "A policy needs group %s for approvals or emergencies, but no binding lets it %s %s",
 			group, needed[i].Verbs[0], needed[i].Resources[0])
-		c.advise("bind the approver role", fmt.Sprintf("kubectl create rolebinding %q -n %s --clusterrole=release-approver --group=%q",
-			"release-approver-"+strings.ReplaceAll(group, "/", "-"), g.Namespace, group))
+		c.advise("bind the approver role", fmt.Sprintf("kubectl create rolebinding %q -n %s --clusterrole=countersign-release-approver --group=%q",
+			"countersign-release-approver-"+strings.ReplaceAll(group, "/", "-"), g.Namespace, group))
 	}
 	if len(able) > 0 {
 		c.addFinding(GuardGroups, StatePass, "%s can read revisions and annotate Releases", strings.Join(able, ", "))

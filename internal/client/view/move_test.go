@@ -42,7 +42,7 @@ func TestConsequencesOfARollback(t *testing.T) {
 			w.status().Previous = nil
 		},
 		"Jobs have migrated: schema": func(w *World) {
-			w.status().PrePromotionJobs = []v1alpha2.StepStatus{{Name: "schema", Digest: "sha256:v2"}}
+			w.status().PrePromotionJobs = []v1alpha2.PrePromotionJobStatus{{Name: "schema", Digest: "sha256:v2"}}
 		},
 		"leaves StatefulSet db on the new version": func(w *World) {
 			w.status().UnmanagedWorkloads = []v1alpha2.UnmanagedWorkloadStatus{{Kind: "StatefulSet", Name: "db", ChangedWith: "sha256:v2"}}

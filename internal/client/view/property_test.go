@@ -56,7 +56,7 @@ func randomContent(seed int64) content {
 		Owner:      revision.Owner{Cluster: "c", Namespace: "prod", Name: "shop", UID: "u"},
 		Workloads:  []v1alpha2.Workload{{Kind: v1alpha2.Deployment, Strategy: v1alpha2.BlueGreen, Name: "shop"}, {Kind: v1alpha2.Deployment, Strategy: v1alpha2.InPlace, Name: "mail"}, {Kind: v1alpha2.CronJobKind, Strategy: v1alpha2.InPlace, Name: "bill"}},
 		Services:   []revision.Service{{Name: "shop"}},
-		Config:     []v1alpha2.ConfigCopy{{Kind: v1alpha2.ConfigMap, Name: "conf", Copy: "c"}, {Kind: v1alpha2.Secret, Name: "db", Copy: "s", Hash: "h"}},
+		Config:     []v1alpha2.ConfigSnapshot{{Kind: v1alpha2.ConfigMap, Name: "conf", Copy: "c"}, {Kind: v1alpha2.Secret, Name: "db", Copy: "s", Hash: "h"}},
 		SecretKeys: map[string]map[string]string{"db": {"user": "hash 1", "password": "hash 2"}},
 	}
 	for _, part := range []any{&r.Spec, &r.Workloads[0].Template, &r.Workloads[1].Template, &r.Workloads[1].Strategy, &r.Workloads[2].CronJob, &r.Services[0].Ports} {

@@ -15,7 +15,7 @@ import (
 type StepState struct {
 	Name string `json:"name"`
 	// State is a state of status.prePromotionJobs, or NotStarted.
-	State v1alpha2.StepState `json:"state"`
+	State v1alpha2.JobState `json:"state"`
 	// Digest identifies the revision that the step belongs to.
 	Digest  string `json:"digest,omitempty"`
 	JobName string `json:"jobName,omitempty"`
@@ -23,14 +23,14 @@ type StepState struct {
 }
 
 // stepNotStarted is the state of a step of the candidate that status.prePromotionJobs does not have.
-const stepNotStarted v1alpha2.StepState = "NotStarted"
+const stepNotStarted v1alpha2.JobState = "NotStarted"
 
 // Level is the weight of the state.
 func (s StepState) Level() Level {
 	switch s.State {
-	case v1alpha2.StepSucceeded:
+	case v1alpha2.JobSucceeded:
 		return good
-	case v1alpha2.StepFailed, v1alpha2.StepUnknown:
+	case v1alpha2.JobFailed, v1alpha2.JobUnknown:
 		return bad
 	}
 	return doubtful
@@ -53,7 +53,7 @@ func (w *World) stepsAhead() (names []string) {
 		return nil
 	}
 	for _, step := range w.candidateSpec().Steps() {
-		hasStarted := slices.ContainsFunc(status.PrePromotionJobs, func(s v1alpha2.StepStatus) bool {
+		hasStarted := slices.ContainsFunc(status.PrePromotionJobs, func(s v1alpha2.PrePromotionJobStatus) bool {
 			return s.Name == step.Name && s.Digest == status.Candidate.Digest
 		})
 		if !hasStarted {
@@ -83,7 +83,7 @@ func (w *World) Ahead() (says []string) {
 		return says
 	}
 	switch {
-	case slices.ContainsFunc(status.PrePromotionJobs, func(s v1alpha2.StepStatus) bool { return s.Digest == candidate.Digest }):
+	case slices.ContainsFunc(status.PrePromotionJobs, func(s v1alpha2.PrePromotionJobStatus) bool { return s.Digest == candidate.Digest }):
 		says = append(says, "The candidate is not tested. Its steps have begun, and it has no other Pods")
 	case len(CandidateEnvironment(&w.Release)) == 0:
 		says = append(says, "The candidate has no Pods and is not tested. It starts with the promotion")

@@ -35,7 +35,7 @@ func (c *Checkup) checkUnmanagedWorkloads(o *Others) {
 		c.addFinding(GuardOthers, StateWarn, "Namespace %s has Pods that no Release runs: %s. %s",
 			o.Namespace, wording.Few(o.Names, othersShown),
 			cmp.Or(o.Unread, refused, "They can change without approval"))
-		c.advise("add them to a Release, or to unmanagedWorkloads.except of an ApprovalPolicy; see docs/application.md", "")
+		c.advise("add them to a Release, or to unmanagedWorkloads.except of an ApprovalPolicy; see docs/user-guide/workloads.md", "")
 	case o.Unread != "":
 		c.addFinding(GuardOthers, StateWarn, "%s", o.Unread)
 	default:

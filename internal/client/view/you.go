@@ -146,7 +146,7 @@ func (w *World) predictVote(you *You, policies []approval.Policy) {
 		you.Why = "You cannot approve it: " + whyIneligible.String()
 	case person.ReadOnly:
 		you.Why = fmt.Sprintf("You may not write Releases in namespace %s. Ask an administrator to run: "+
-			"kubectl create rolebinding approvers -n %[1]s --clusterrole=release-approver --user=%s", rel.Namespace, person.User)
+			"kubectl create rolebinding approvers -n %[1]s --clusterrole=countersign-release-approver --user=%s", rel.Namespace, person.User)
 	case len(current.Vetoes) > 0:
 		you.Why = strings.Join(current.Vetoes, ", ") + " rejected this candidate, so no approval can promote it"
 	case approvals != nil && !withApproval.ApproveFrom.IsZero():
@@ -274,7 +274,7 @@ func (p *Person) LoginProblem(accepted identity.Logins, rule identity.Rule) stri
 		return "Only people can vote, and " + p.User + " is not a person"
 	case accepted != nil && !accepted.ProvePersonalLogin(p.Extra):
 		return "You cannot vote, because your login does not prove that you signed in personally. " +
-			"It lacks " + accepted.DescribeAccepted() + ". Ask the platform team (docs/identity.md)"
+			"It lacks " + accepted.DescribeAccepted() + ". Ask the platform team (docs/security/authentication.md)"
 	}
 	return ""
 }

@@ -78,11 +78,11 @@ func TestReferences(t *testing.T) {
 				t.Errorf("it needs the keys %v, want %v", sources[0].Keys, wantKeys)
 			}
 			before := template.DeepCopy()
-			Rewrite(&template, []v1alpha2.ConfigCopy{{Kind: row.want.Kind, Name: "x", Copy: "copy-of-x"}})
+			Rewrite(&template, []v1alpha2.ConfigSnapshot{{Kind: row.want.Kind, Name: "x", Copy: "copy-of-x"}})
 			if got := Sources(template); len(got) != 1 || got[0].Name != "copy-of-x" || got[0].Required != row.field {
 				t.Errorf("rewritten, it refers to %+v", got)
 			}
-			Rewrite(&template, []v1alpha2.ConfigCopy{{Kind: row.want.Kind, Name: "copy-of-x", Copy: "x"}})
+			Rewrite(&template, []v1alpha2.ConfigSnapshot{{Kind: row.want.Kind, Name: "copy-of-x", Copy: "x"}})
 			if !reflect.DeepEqual(&template, before) {
 				t.Error("rewriting changed something else, or does not come back")
 			}

@@ -122,11 +122,11 @@ func TestRewritingKeepsReferences(t *testing.T) {
 			}
 		})
 		before, original := Sources(template), template.DeepCopy()
-		var there, back []v1alpha2.ConfigCopy
+		var there, back []v1alpha2.ConfigSnapshot
 		for _, s := range before {
 			n := CopyName(Owner{"prod", "shop", "u"}, s.ConfigRef, "h")
-			there = append(there, v1alpha2.ConfigCopy{Kind: s.Kind, Name: s.Name, Copy: n})
-			back = append(back, v1alpha2.ConfigCopy{Kind: s.Kind, Name: n, Copy: s.Name})
+			there = append(there, v1alpha2.ConfigSnapshot{Kind: s.Kind, Name: s.Name, Copy: n})
+			back = append(back, v1alpha2.ConfigSnapshot{Kind: s.Kind, Name: n, Copy: s.Name})
 		}
 		Rewrite(&template, there)
 		for _, s := range Sources(template) {

@@ -45,7 +45,7 @@ func Managed(s *corev1.Secret) bool {
 // copy only has to have started with that data.
 //
 //guard:i1
-func (s Secrets) findValidCopy(c v1alpha2.ConfigCopy) (copied Secret, valid bool) {
+func (s Secrets) findValidCopy(c v1alpha2.ConfigSnapshot) (copied Secret, valid bool) {
 	copied, exists := s.Copies[c.Copy]
 	if c.Rotates {
 		return copied, exists && copied.Seal.Approved == c.Hash
@@ -56,7 +56,7 @@ func (s Secrets) findValidCopy(c v1alpha2.ConfigCopy) (copied Secret, valid bool
 // Difference compares a copy with its original. known is false if the copy is not valid, or if the keys of either Secret are unknown.
 //
 //guard:i1
-func (s Secrets) Difference(c v1alpha2.ConfigCopy) (d Difference, known bool) {
+func (s Secrets) Difference(c v1alpha2.ConfigSnapshot) (d Difference, known bool) {
 	copied, valid := s.findValidCopy(c)
 	original := s.Originals[c.Name]
 	if !valid || copied.Values == nil || original.Values == nil {
@@ -69,7 +69,7 @@ func (s Secrets) Difference(c v1alpha2.ConfigCopy) (d Difference, known bool) {
 }
 
 // Outdated reports whether a copy has values that its original no longer has, and that need an approval.
-func (s Secrets) Outdated(c v1alpha2.ConfigCopy) bool {
+func (s Secrets) Outdated(c v1alpha2.ConfigSnapshot) bool {
 	if d, known := s.Difference(c); known {
 		return len(d.Changed) > 0
 	}
@@ -78,7 +78,7 @@ func (s Secrets) Outdated(c v1alpha2.ConfigCopy) bool {
 }
 
 // Synced returns the hash of the last data of the original that a copy has taken completely.
-func (s Secrets) Synced(c v1alpha2.ConfigCopy) string {
+func (s Secrets) Synced(c v1alpha2.ConfigSnapshot) string {
 	if copied, valid := s.findValidCopy(c); valid && c.Rotates {
 		return copied.Seal.Synced
 	}
@@ -88,7 +88,7 @@ func (s Secrets) Synced(c v1alpha2.ConfigCopy) string {
 // followsOriginal reports whether a rotating copy has the data of its original, or gets it by rotations alone.
 //
 //guard:i1
-func (s Secrets) followsOriginal(c v1alpha2.ConfigCopy) bool {
+func (s Secrets) followsOriginal(c v1alpha2.ConfigSnapshot) bool {
 	if _, valid := s.findValidCopy(c); !valid { // the operator is about to create it
 		return s.Originals[c.Name].Hash == c.Hash
 	}
@@ -98,10 +98,10 @@ func (s Secrets) followsOriginal(c v1alpha2.ConfigCopy) bool {
 
 // KeepRotatingCopies prevents a rotation from causing a new revision. Resolve returns a new copy for each change of an original.
 // If only rotations have changed the original, Keep replaces the new copy by the rotating copy of an earlier revision.
-func (s Secrets) KeepRotatingCopies(copies, earlier []v1alpha2.ConfigCopy) []v1alpha2.ConfigCopy {
+func (s Secrets) KeepRotatingCopies(copies, earlier []v1alpha2.ConfigSnapshot) []v1alpha2.ConfigSnapshot {
 	copies = slices.Clone(copies)
 	for i, c := range copies {
-		isReusable := func(old v1alpha2.ConfigCopy) bool {
+		isReusable := func(old v1alpha2.ConfigSnapshot) bool {
 			sameOriginal := old.Kind == c.Kind && old.Name == c.Name
 			return old.Rotates && sameOriginal && s.followsOriginal(old)
 		}
@@ -113,7 +113,7 @@ func (s Secrets) KeepRotatingCopies(copies, earlier []v1alpha2.ConfigCopy) []v1a
 }
 
 // ProposeRotation makes the copies of a new revision rotate, if a trusted program writes their original.
-func (s Secrets) ProposeRotation(owner Owner, copies []v1alpha2.ConfigCopy) []v1alpha2.ConfigCopy {
+func (s Secrets) ProposeRotation(owner Owner, copies []v1alpha2.ConfigSnapshot) []v1alpha2.ConfigSnapshot {
 	copies = slices.Clone(copies)
 	for i, c := range copies {
 		if c.Kind != v1alpha2.Secret || c.Rotates || c.Absent || !s.shouldRotate(s.Originals[c.Name]) {

@@ -94,9 +94,9 @@ func TestTheSealCoversTheCopy(t *testing.T) {
 
 func TestWhichCopyASecretGets(t *testing.T) {
 	secrets := configcopy.Secrets{Rotators: []string{"bot"}, Copies: map[string]configcopy.Secret{}}
-	choose := func(original configcopy.Secret, earlier ...v1alpha2.ConfigCopy) v1alpha2.ConfigCopy {
+	choose := func(original configcopy.Secret, earlier ...v1alpha2.ConfigSnapshot) v1alpha2.ConfigSnapshot {
 		secrets.Originals = map[string]configcopy.Secret{"db": original}
-		fresh := []v1alpha2.ConfigCopy{{Kind: v1alpha2.Secret, Name: "db", Copy: "fixed", Hash: original.Hash}}
+		fresh := []v1alpha2.ConfigSnapshot{{Kind: v1alpha2.Secret, Name: "db", Copy: "fixed", Hash: original.Hash}}
 		return secrets.ProposeRotation(configcopy.Owner{Name: "shop"}, secrets.KeepRotatingCopies(fresh, earlier))[0]
 	}
 	if c := choose(afterWrites("", "dev: a=1")); c.Rotates {

@@ -141,13 +141,13 @@ type Owner struct{ Namespace, Name, UID string }
 // Resolve returns the copies that the sources need. If people have to fix something first,
 // missing contains a message for each problem. A source without an entry in found counts as
 // missing.
-func Resolve(owner Owner, sources []Source, found map[v1alpha2.ConfigRef]Found) (copies []v1alpha2.ConfigCopy, missing []string) {
+func Resolve(owner Owner, sources []Source, found map[v1alpha2.ConfigRef]Found) (copies []v1alpha2.ConfigSnapshot, missing []string) {
 	for _, source := range sources {
 		original := found[source.ConfigRef]
 		if problem := source.findProblem(owner.Namespace, original); problem != "" {
 			missing = append(missing, problem)
 		}
-		copies = append(copies, v1alpha2.ConfigCopy{
+		copies = append(copies, v1alpha2.ConfigSnapshot{
 			Kind:   source.Kind,
 			Name:   source.Name,
 			Copy:   CopyName(owner, source.ConfigRef, original.Hash),
@@ -199,7 +199,7 @@ func createSubcommand(kind string) string {
 }
 
 // Rewrite makes a template use the copies. It does not change references without a copy.
-func Rewrite(template *corev1.PodTemplateSpec, copies []v1alpha2.ConfigCopy) {
+func Rewrite(template *corev1.PodTemplateSpec, copies []v1alpha2.ConfigSnapshot) {
 	visitReferences(&template.Spec, "", func(ref reference) {
 		for _, c := range copies {
 			if c.Kind == ref.kind && c.Name == *ref.name {

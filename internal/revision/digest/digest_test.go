@@ -46,7 +46,7 @@ func TestEverythingIsCovered(t *testing.T) {
 		type inputs struct {
 			SpecHash, PortsHash, Workload string
 			Sources                       []v1alpha2.Source
-			Config                        []v1alpha2.ConfigCopy
+			Config                        []v1alpha2.ConfigSnapshot
 		}
 		covers(t, inputs{}, func(in inputs) (string, error) {
 			r := revision.Revision{SpecHash: in.SpecHash, Sources: in.Sources, Config: in.Config}
@@ -293,7 +293,7 @@ type input struct {
 	Spec     v1alpha2.ReleaseSpec
 	Services []revision.Service
 	Sources  []v1alpha2.Source
-	Config   []v1alpha2.ConfigCopy
+	Config   []v1alpha2.ConfigSnapshot
 	Images   []string
 }
 

@@ -21,7 +21,7 @@ func (s Spec) IsAbsent(workload string) bool {
 //guard:i8
 func (s Spec) withoutTasksOfAbsent(first string) v1alpha2.ReleaseSpec {
 	written := s.Written
-	written.PrePromotionJobs = slices.DeleteFunc(slices.Clone(written.PrePromotionJobs), func(step v1alpha2.Step) bool {
+	written.PrePromotionJobs = slices.DeleteFunc(slices.Clone(written.PrePromotionJobs), func(step v1alpha2.PrePromotionJob) bool {
 		return step.IsCommand() && s.IsAbsent(cmp.Or(step.Workload, first))
 	})
 	if written.Checks == nil {

@@ -42,7 +42,7 @@ type Spec struct {
 	// Checks have the content of their CheckTemplates. A check with readinessProbe has a request only if the Pods have no probe.
 	Checks *v1alpha2.Checks
 	// Hooks has the content of the hook Jobs that steps name, by the name in their jobRef.
-	Hooks map[string]v1alpha2.StepJob
+	Hooks map[string]v1alpha2.JobSpec
 	// SourceDeadlineSeconds is the longest progressDeadlineSeconds of the team's Deployments. The operator does not use it.
 	SourceDeadlineSeconds int32
 }
@@ -69,7 +69,7 @@ type Objects struct {
 	// Missing are the sources that are known not to exist. Other sources that the Objects lack are Unread.
 	Missing []v1alpha2.ConfigRef
 	// Hooks are as in Spec.
-	Hooks map[string]v1alpha2.StepJob
+	Hooks map[string]v1alpha2.JobSpec
 }
 
 // AddSource adds a *appsv1.Deployment or a *batchv1.CronJob under its name. It ignores other types.
@@ -150,7 +150,7 @@ func (o Objects) resolve(declared v1alpha2.WorkloadSpec, inline corev1.PodTempla
 // check is left out until its hook has arrived.
 //
 //guard:i8
-func (s Spec) WithHooks(hooks map[string]v1alpha2.StepJob) Spec {
+func (s Spec) WithHooks(hooks map[string]v1alpha2.JobSpec) Spec {
 	s.Hooks = hooks
 	written := s.Written.HookChecks()
 	if len(written) == 0 {
@@ -250,7 +250,7 @@ func (s Spec) BlueGreen() []Workload {
 // does not set. The result lacks a step whose hook has not arrived, because a first installation runs no pre-upgrade hook either.
 //
 //guard:i20
-func (s Spec) Steps() (steps []v1alpha2.Step) {
+func (s Spec) Steps() (steps []v1alpha2.PrePromotionJob) {
 	for _, step := range s.Written.PrePromotionJobs {
 		if step.JobRef != nil {
 			hook, hasArrived := s.Hooks[step.JobRef.Name]

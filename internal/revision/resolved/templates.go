@@ -75,7 +75,7 @@ func (w *Workload) TemplatePath() string {
 }
 
 // StepTemplatePath tells people where they wrote the Pod template of a step that is no command.
-func StepTemplatePath(step *v1alpha2.Step) string {
+func StepTemplatePath(step *v1alpha2.PrePromotionJob) string {
 	if step.JobRef != nil {
 		return "Job " + step.JobRef.Name + ": spec.template"
 	}

@@ -14,7 +14,7 @@ import (
 	"github.com/countersign/countersign/internal/revision/speccheck"
 )
 
-// The example in docs/checks.md is valid.
+// The example in docs/user-guide/checks.md is valid.
 func TestSample(t *testing.T) {
 	raw, err := os.ReadFile("../../../config/samples/checks/release.yaml")
 	if err != nil {

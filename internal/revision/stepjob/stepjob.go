@@ -44,7 +44,7 @@ func Ambiguous(spec resolved.Spec) (problems []string) {
 // Workload returns the workload whose Pod template runs a command. It is nil for other steps, and if the spec lacks the workload.
 //
 //guard:i20
-func Workload(spec resolved.Spec, step *v1alpha2.Step) *resolved.Workload {
+func Workload(spec resolved.Spec, step *v1alpha2.PrePromotionJob) *resolved.Workload {
 	if !step.IsCommand() {
 		return nil
 	}
@@ -54,7 +54,7 @@ func Workload(spec resolved.Spec, step *v1alpha2.Step) *resolved.Workload {
 // Container returns the index of the container that runs a command, or -1 if the template lacks it.
 //
 //guard:i20
-func Container(template *corev1.PodTemplateSpec, step *v1alpha2.Step) int {
+func Container(template *corev1.PodTemplateSpec, step *v1alpha2.PrePromotionJob) int {
 	name := cmp.Or(step.Container, template.Annotations[defaultContainer])
 	i := slices.IndexFunc(template.Spec.Containers, func(c corev1.Container) bool { return c.Name == name })
 	if i < 0 && step.Container == "" && len(template.Spec.Containers) > 0 {
@@ -71,7 +71,7 @@ const neverReady = "countersign.dev/never-ready"
 // caller has not read that workload. The caller puts the path of the step before a problem, such as `.workload is "mail"; …`.
 //
 //guard:i20
-func Of(spec resolved.Spec, step *v1alpha2.Step) (job *v1alpha2.JobCheck, problem string) {
+func Of(spec resolved.Spec, step *v1alpha2.PrePromotionJob) (job *v1alpha2.JobCheck, problem string) {
 	job = step.Job.Fields().DeepCopy()
 	if !step.IsCommand() {
 		return job, ""
@@ -101,7 +101,7 @@ func Of(spec resolved.Spec, step *v1alpha2.Step) (job *v1alpha2.JobCheck, proble
 // and has no ports and no probes. db-proxy is a sidecar, which Kubernetes stops when the command has ended.
 //
 //guard:i20
-func convertToStepPod(pod *corev1.PodSpec, index int, step *v1alpha2.Step) {
+func convertToStepPod(pod *corev1.PodSpec, index int, step *v1alpha2.PrePromotionJob) {
 	container := pod.Containers[index]
 	container.Args = step.Args
 	if len(step.Command) > 0 {

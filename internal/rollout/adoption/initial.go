@@ -142,7 +142,7 @@ func (p *planner) restoreDeletedOriginals() {
 	}
 	for _, config := range p.in.InitialRevision.CopiesOfDeletedOriginals {
 		if len(owners) > 0 && p.in.CopyIsUsable(config) {
-			p.out.DoLater(effect.RestoreOriginal{ConfigCopy: config, Owners: owners})
+			p.out.DoLater(effect.RestoreOriginal{ConfigSnapshot: config, Owners: owners})
 			p.out.RecordWarningEvent(effect.EventConfigRestored, fmt.Sprintf(
 				"Somebody deleted %s %s, which the old Pods use until the first promotion. The operator restores it from its copy",
 				config.Kind, config.Name))

@@ -49,7 +49,7 @@ func Choose(w *world.World) world.Newest {
 
 // withConfig completes a spec with its ConfigMaps and Secrets, and with its hash. kept are the copies that it has instead of the
 // current data.
-func withConfig(w *world.World, newest world.Newest, kept []v1alpha2.ConfigCopy) world.Newest {
+func withConfig(w *world.World, newest world.Newest, kept []v1alpha2.ConfigSnapshot) world.Newest {
 	view := *w
 	view.Newest = newest
 	content := view.NewestRevision()
@@ -157,7 +157,7 @@ func withHooksOf(w *world.World, newest world.Newest, known *revision.Revision) 
 		}
 	}
 
-	var kept []v1alpha2.ConfigCopy
+	var kept []v1alpha2.ConfigSnapshot
 	for _, c := range known.Config {
 		original, isUsed := w.Originals[c.Original()]
 		if !isUsed || original.Hook != nil {
@@ -212,7 +212,9 @@ func rollbackRestoresObjects(w *world.World, from *v1alpha2.RevisionStatus, to *
 	isOtherSource := func(source v1alpha2.Source) bool {
 		return !w.IsHook(source.ConfigRef) && !slices.Contains(from.Sources, source)
 	}
-	isOtherConfig := func(c v1alpha2.ConfigCopy) bool { return !w.IsHook(c.Original()) && !slices.Contains(from.Config, c) }
+	isOtherConfig := func(c v1alpha2.ConfigSnapshot) bool {
+		return !w.IsHook(c.Original()) && !slices.Contains(from.Config, c)
+	}
 	stored := w.StoredRevision(from.Digest)
 	hasOtherPorts := stored != nil && !equality.Semantic.DeepEqual(stored.Services, to.Services)
 	return slices.ContainsFunc(to.Sources, isOtherSource) || slices.ContainsFunc(to.Config, isOtherConfig) || hasOtherPorts

@@ -226,7 +226,7 @@ func TestStepsThatARollbackLeavesInTheRelease(t *testing.T) {
 	upgrade := func(t *testing.T) *namespace {
 		n := newNamespace(t)
 		n.promote("v1")
-		n.release.Spec.PrePromotionJobs = []v1alpha2.Step{migrate}
+		n.release.Spec.PrePromotionJobs = []v1alpha2.PrePromotionJob{migrate}
 		n.createHook("shop:v2")
 		n.pod = podOf("shop:v2")
 		n.promote("v2")
@@ -260,13 +260,13 @@ func TestStepsThatARollbackLeavesInTheRelease(t *testing.T) {
 	t.Run("a person who changes the Release means its steps", func(t *testing.T) {
 		n := upgrade(t)
 		n.pod = podOf("shop:v1")
-		n.release.Spec.PrePromotionJobs = append(n.release.Spec.PrePromotionJobs, v1alpha2.Step{Name: "seed", Command: []string{"seed"}})
+		n.release.Spec.PrePromotionJobs = append(n.release.Spec.PrePromotionJobs, v1alpha2.PrePromotionJob{Name: "seed", Command: []string{"seed"}})
 		n.wants("a new revision")
 	})
 	t.Run("a revision that added nothing but a step stays", func(t *testing.T) {
 		n := newNamespace(t)
 		n.promote("v1")
-		n.release.Spec.PrePromotionJobs = []v1alpha2.Step{migrate}
+		n.release.Spec.PrePromotionJobs = []v1alpha2.PrePromotionJob{migrate}
 		n.createHook("tool:v2")
 		n.promote("v2")
 		n.wants("v2")
@@ -280,7 +280,7 @@ func TestStepsThatARollbackLeavesInTheRelease(t *testing.T) {
 		n.createConfigHook(configMap("schema"), "schema-1")
 		n.createHook("tool:v1", configMap("schema"))
 		n.promote("v1")
-		n.release.Spec.PrePromotionJobs = append(n.release.Spec.PrePromotionJobs, v1alpha2.Step{Name: "seed", Command: []string{"seed"}})
+		n.release.Spec.PrePromotionJobs = append(n.release.Spec.PrePromotionJobs, v1alpha2.PrePromotionJob{Name: "seed", Command: []string{"seed"}})
 		n.createConfigHook(configMap("schema"), "schema-2")
 		n.createHook("tool:v2", configMap("schema"))
 		n.promote("v2")
@@ -291,7 +291,7 @@ func TestStepsThatARollbackLeavesInTheRelease(t *testing.T) {
 		n.writeConfig(configMap("settings"), "settings-1")
 		n.pod = podOf("shop:v1", configMap("settings"))
 		n.promote("v1")
-		n.release.Spec.PrePromotionJobs = []v1alpha2.Step{{Name: "seed", Command: []string{"seed"}}}
+		n.release.Spec.PrePromotionJobs = []v1alpha2.PrePromotionJob{{Name: "seed", Command: []string{"seed"}}}
 		n.promote("v1 with a step")
 		n.wants("v1 with a step")
 
@@ -304,7 +304,7 @@ func TestStepsThatARollbackLeavesInTheRelease(t *testing.T) {
 	t.Run("a port shows the rollback", func(t *testing.T) {
 		n := newNamespace(t)
 		n.promote("v1")
-		n.release.Spec.PrePromotionJobs = []v1alpha2.Step{{Name: "seed", Command: []string{"seed"}}}
+		n.release.Spec.PrePromotionJobs = []v1alpha2.PrePromotionJob{{Name: "seed", Command: []string{"seed"}}}
 		n.port = 81
 		n.promote("v2")
 		n.port = 80

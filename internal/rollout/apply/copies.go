@@ -16,12 +16,12 @@ import (
 // copies that the revision already has, and makes the others from w.Originals. missing says which of these the operator cannot copy.
 //
 //guard:i1
-func ResolveCopies(w *world.World, rev revision.Revision, sources []configcopy.Source) (copies []v1alpha2.ConfigCopy, missing []string) {
+func ResolveCopies(w *world.World, rev revision.Revision, sources []configcopy.Source) (copies []v1alpha2.ConfigSnapshot, missing []string) {
 	originals := map[v1alpha2.ConfigRef]configcopy.Found{}
 	var withoutCopy []configcopy.Source
-	var kept []v1alpha2.ConfigCopy
+	var kept []v1alpha2.ConfigSnapshot
 	for _, source := range sources {
-		i := slices.IndexFunc(rev.Config, func(c v1alpha2.ConfigCopy) bool { return c.Original() == source.ConfigRef })
+		i := slices.IndexFunc(rev.Config, func(c v1alpha2.ConfigSnapshot) bool { return c.Original() == source.ConfigRef })
 		if i >= 0 {
 			kept = append(kept, rev.Config[i])
 			continue
@@ -34,16 +34,16 @@ func ResolveCopies(w *world.World, rev revision.Revision, sources []configcopy.S
 	rev.Config, missing = configcopy.Resolve(owner, withoutCopy, originals)
 	keepCopyNames(w, rev.Config)
 	copies = append(withRotations(w, owner, rev), kept...)
-	slices.SortFunc(copies, func(a, b v1alpha2.ConfigCopy) int { return a.Original().Compare(b.Original()) })
+	slices.SortFunc(copies, func(a, b v1alpha2.ConfigSnapshot) int { return a.Original().Compare(b.Original()) })
 	return copies, missing
 }
 
 // The name of a copy depends on the UID of the Release, so the same data would get another name after a restore.
 // keepCopyNames gives each wanted copy the name that a known revision has for the same data.
-func keepCopyNames(w *world.World, wanted []v1alpha2.ConfigCopy) {
+func keepCopyNames(w *world.World, wanted []v1alpha2.ConfigSnapshot) {
 	for _, known := range w.KnownRevisions(&w.Release.Status) {
 		for i, c := range wanted {
-			hasSameData := func(old v1alpha2.ConfigCopy) bool {
+			hasSameData := func(old v1alpha2.ConfigSnapshot) bool {
 				return old.Kind == c.Kind && old.Name == c.Name && old.Hash == c.Hash && !old.Rotates
 			}
 			if k := slices.IndexFunc(known.Config, hasSameData); k >= 0 {
@@ -57,7 +57,7 @@ func keepCopyNames(w *world.World, wanted []v1alpha2.ConfigCopy) {
 // revision. The result then shares the rotating copies that are still current, and proposes which other Secrets rotate.
 //
 //guard:i1
-func withRotations(w *world.World, owner configcopy.Owner, rev revision.Revision) []v1alpha2.ConfigCopy {
+func withRotations(w *world.World, owner configcopy.Owner, rev revision.Revision) []v1alpha2.ConfigSnapshot {
 	secrets := w.Secrets
 	wanted := rev.Config
 	status := w.Release.Status

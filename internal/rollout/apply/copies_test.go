@@ -50,7 +50,7 @@ func withSecret(t *testing.T) *namespace {
 func trust(n *namespace) { n.secrets.Rotators = []string{"cert-manager"} }
 
 // unreadable describes a rotating copy whose values are unknown, so that no other revision can share it.
-func unreadable(c v1alpha2.ConfigCopy) map[string]configcopy.Secret {
+func unreadable(c v1alpha2.ConfigSnapshot) map[string]configcopy.Secret {
 	return map[string]configcopy.Secret{c.Copy: {Seal: configcopy.Seal{Approved: c.Hash}}}
 }
 

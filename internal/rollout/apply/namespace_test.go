@@ -25,7 +25,7 @@ import (
 
 var (
 	noon    = time.Date(2026, 11, 24, 12, 0, 0, 0, time.UTC)
-	migrate = v1alpha2.Step{Name: "migrate", JobRef: &v1alpha2.HookRef{Name: "migrate"}}
+	migrate = v1alpha2.PrePromotionJob{Name: "migrate", JobRef: &v1alpha2.HookRef{Name: "migrate"}}
 )
 
 // namespace has what a tool has written, and the status of the Release. Its method read stands for package observe.
@@ -45,7 +45,7 @@ type namespace struct {
 }
 
 // newNamespace has a Release with some steps, and its Deployment with the image shop:v1.
-func newNamespace(t *testing.T, steps ...v1alpha2.Step) *namespace {
+func newNamespace(t *testing.T, steps ...v1alpha2.PrePromotionJob) *namespace {
 	return &namespace{
 		t:   t,
 		now: noon,
@@ -94,12 +94,12 @@ func (n *namespace) status() *v1alpha2.ReleaseStatus { return &n.release.Status 
 
 func (n *namespace) wait(d time.Duration) { n.now = n.now.Add(d) }
 
-func (n *namespace) hookContent() v1alpha2.StepJob {
+func (n *namespace) hookContent() v1alpha2.JobSpec {
 	raw, err := json.Marshal(n.hookPod)
 	if err != nil {
 		n.t.Fatal(err)
 	}
-	content := v1alpha2.StepJob{TimeoutSeconds: 60}
+	content := v1alpha2.JobSpec{TimeoutSeconds: 60}
 	content.Template.Raw = raw
 	return content
 }
@@ -126,7 +126,7 @@ func (n *namespace) createConfigHook(ref v1alpha2.ConfigRef, hash string) {
 
 func (n *namespace) read() *world.World {
 	w := &world.World{Now: n.now, Release: *n.release.DeepCopy()}
-	objects := resolved.Objects{Hooks: map[string]v1alpha2.StepJob{}}
+	objects := resolved.Objects{Hooks: map[string]v1alpha2.JobSpec{}}
 	objects.AddSource(&appsv1.Deployment{ObjectMeta: metav1.ObjectMeta{Name: "shop"}, Spec: appsv1.DeploymentSpec{Template: n.pod}})
 	if len(w.Release.Spec.HookUses()) > 0 && len(n.hooks.Writes) > 0 {
 		objects.Hooks["migrate"] = n.hookContent()

@@ -224,7 +224,7 @@ func (c *State) addAuthorsOfSpec(cand *v1alpha2.CandidateStatus) {
 // addAuthorsOfObjects takes the objects of the candidate that this decision replaces, if any.
 //
 //guard:i6
-func (c *State) addAuthorsOfObjects(replaced ...v1alpha2.ConfigCopy) {
+func (c *State) addAuthorsOfObjects(replaced ...v1alpha2.ConfigSnapshot) {
 	authors.Next(authors.Of(c.Status), c.writes(), replaced).StoreIn(c.Status)
 }
 

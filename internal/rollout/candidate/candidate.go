@@ -66,7 +66,7 @@ type State struct {
 	// Checks are the results of the prePromotion checks.
 	Checks checklist.List
 	// Steps is the next status.prePromotionJobs. It keeps the steps of an earlier candidate until a newer one starts its first step.
-	Steps []v1alpha2.StepStatus
+	Steps []v1alpha2.PrePromotionJobStatus
 
 	// The status does not store the fields below. They describe only this decision.
 

@@ -68,7 +68,7 @@ func TestUnknownAuthorOfTheCandidate(t *testing.T) {
 }
 
 func TestAuthorOfAReset(t *testing.T) {
-	var earlier v1alpha2.ConfigCopy
+	var earlier v1alpha2.ConfigSnapshot
 	reset := All(WithCandidate, SettingsWanted, func(p *Case) {
 		p.Status.Active.Config, earlier = SettingsOnly, Settings
 		earlier.Hash = "c2"
@@ -355,7 +355,7 @@ func TestUnknownAuthorOfConfig(t *testing.T) {
 		{"before the first promotion", NoActive, "ConfigMap settings, +candidate.unsigned"},
 		{"the active revision has the same data", func(p *Case) { p.Status.Active.Config = SettingsOnly }, NoEffect},
 		{"sec/235 an empty object replaces a missing one", func(p *Case) {
-			p.Status.Active.Config = []v1alpha2.ConfigCopy{Settings}
+			p.Status.Active.Config = []v1alpha2.ConfigSnapshot{Settings}
 			p.Status.Active.Config[0].Absent = true
 		}, "ConfigMap settings, +candidate.unsigned"},
 		{"the first unknown object is named", func(p *Case) { p.Config.Live = []v1alpha2.ConfigRef{{Kind: v1alpha2.Secret, Name: "tls"}} },
@@ -410,10 +410,10 @@ func TestHooksAreUsedOnlyByARevisionOfTheStatus(t *testing.T) {
 
 func specDiffers(p *Case) { p.Status.Active.SpecHash = "earlier" }
 
-var withSecret = []v1alpha2.ConfigCopy{{Kind: v1alpha2.Secret, Name: "tls", Hash: "data"}}
+var withSecret = []v1alpha2.ConfigSnapshot{{Kind: v1alpha2.Secret, Name: "tls", Hash: "data"}}
 
 func wantsAbsentSecret(p *Case) {
-	p.Config.Wanted = []v1alpha2.ConfigCopy{{Kind: v1alpha2.Secret, Name: "tls", Absent: true}}
+	p.Config.Wanted = []v1alpha2.ConfigSnapshot{{Kind: v1alpha2.Secret, Name: "tls", Absent: true}}
 }
 
 // tables builds the stage. It shares its fields with the Case, so that a step can name them.

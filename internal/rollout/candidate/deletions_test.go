@@ -71,9 +71,9 @@ func TestAuthorsOfAnOptionalWorkload(t *testing.T) {
 				p.Changes[api] = []configcopy.Change{{Hash: "a1", Authors: []string{"eve"}}}
 			}
 
-			var replaced []v1alpha2.ConfigCopy
+			var replaced []v1alpha2.ConfigSnapshot
 			for _, source := range tc.replaced {
-				replaced = append(replaced, v1alpha2.ConfigCopy{Kind: source.Kind, Name: source.Name, Hash: source.Hash})
+				replaced = append(replaced, v1alpha2.ConfigSnapshot{Kind: source.Kind, Name: source.Name, Hash: source.Hash})
 			}
 			s.addAuthorsOfObjects(replaced...)
 			s.addAuthorsOfObjects() // the next decision

@@ -104,7 +104,7 @@ func (c *State) selectNewRevision() {
 // and so inherits its authors. addAuthorsOfObjects decides whether an unknown author stays.
 func (c *State) replaceCandidate() {
 	next := c.newCandidate(c.IdleColor())
-	var replacedConfig []v1alpha2.ConfigCopy
+	var replacedConfig []v1alpha2.ConfigSnapshot
 	replaced := c.Status
 	if replaced != nil {
 		authors.Of(next).Inherit(authors.Of(replaced)).StoreIn(next)

@@ -25,8 +25,8 @@ import (
 //guard:i20
 func (c *State) readStepResults() {
 	// A step that has no Job yet will never run if its candidate is gone or halted.
-	c.Steps = slices.DeleteFunc(c.Steps, func(step v1alpha2.StepStatus) bool {
-		neverRan := step.State == v1alpha2.StepPending && step.Job.Run == 0
+	c.Steps = slices.DeleteFunc(c.Steps, func(step v1alpha2.PrePromotionJobStatus) bool {
+		neverRan := step.State == v1alpha2.JobPending && step.Job.Run == 0
 		return neverRan && c.in.JobOf(world.TaskOf(&step), step.Job) == nil && !c.AwaitsStep(&step)
 	})
 	if len(c.Steps) == 0 {
@@ -40,16 +40,16 @@ func (c *State) readStepResults() {
 
 	job := c.in.JobOf(world.TaskOf(step), step.Job)
 	switch {
-	case job == nil && step.State == v1alpha2.StepPending && !c.AwaitsStep(step): // Nothing needs its next run.
-		c.failStep(step, v1alpha2.StepUnknown, describeInterruption(step), "")
+	case job == nil && step.State == v1alpha2.JobPending && !c.AwaitsStep(step): // Nothing needs its next run.
+		c.failStep(step, v1alpha2.JobUnknown, describeInterruption(step), "")
 	case job == nil && step.Job.UID == "": // The operator has not started a Job yet.
 	case job == nil:
 		why := fmt.Sprintf("Step %s: result unknown, because Job %s disappeared", step.Name, step.Job.Name)
-		c.failStep(step, v1alpha2.StepUnknown, why, "")
+		c.failStep(step, v1alpha2.JobUnknown, why, "")
 	case job.HasNoResult:
 		c.repeatStep(step)
 	case job.Done && job.Succeeded:
-		step.State = v1alpha2.StepSucceeded
+		step.State = v1alpha2.JobSucceeded
 		step.Job.UID = job.UID
 		step.Message = ""
 		step.CompletionTime = c.in.TimestampPtr()
@@ -57,11 +57,11 @@ func (c *State) readStepResults() {
 		c.out.RecordEvent(effect.EventStepSucceeded, fmt.Sprintf("Step %s of %s succeeded", step.Name, wording.ShortDigest(step.Digest)))
 	case job.Done:
 		step.Job.UID = job.UID
-		c.failStep(step, v1alpha2.StepFailed, describeStepFailure(step, job), job.Logs)
+		c.failStep(step, v1alpha2.JobFailed, describeStepFailure(step, job), job.Logs)
 	case job.Suspended, job.CannotCreatePod && !c.AwaitsStep(step):
-		step.State = v1alpha2.StepPending
+		step.State = v1alpha2.JobPending
 	default:
-		step.State = v1alpha2.StepRunning
+		step.State = v1alpha2.JobRunning
 		step.Job.UID = job.UID
 		step.Job.Trouble = text.Clip(job.Trouble, 384)
 		step.Message = c.StepTrouble(job)
@@ -75,20 +75,20 @@ func (c *State) readStepResults() {
 // like the first one, only while the gate is open.
 //
 //guard:i20
-func (c *State) repeatStep(step *v1alpha2.StepStatus) {
+func (c *State) repeatStep(step *v1alpha2.PrePromotionJobStatus) {
 	runs := max(step.Job.Run, 1)
 	if runs == effect.MaxJobRuns || !c.AwaitsStep(step) {
-		c.failStep(step, v1alpha2.StepUnknown, describeInterruption(step), "")
+		c.failStep(step, v1alpha2.JobUnknown, describeInterruption(step), "")
 		return
 	}
 	plan := effect.JobPlan{CreateJob: effect.CreateJob{Task: world.TaskOf(step)}}
 	step.Job = plan.NewJobStatus(&c.in.Release, runs+1)
-	step.State = v1alpha2.StepPending
+	step.State = v1alpha2.JobPending
 	step.Message = ""
 	c.out.RecordWarningEvent(effect.EventStepInterrupted, text.Sentences(describeInterruption(step), "The operator runs the step again"))
 }
 
-func describeInterruption(step *v1alpha2.StepStatus) string {
+func describeInterruption(step *v1alpha2.PrePromotionJobStatus) string {
 	return fmt.Sprintf("Step %s has no result, because its Pod was deleted or evicted", step.Name)
 }
 
@@ -106,7 +106,7 @@ func (c *State) StepTrouble(job *world.Job) string {
 	case job.Trouble != "" && !job.Started && !job.Interrupted:
 		return fmt.Sprintf("%s. %s", text.Clip(job.Trouble, 384), deletePod)
 	case job.InitContainer != "" && c.in.HasPassed(job.CreationTime.Add(usualInitTime)):
-		isThisCommand := func(step v1alpha2.Step) bool { return step.Name == job.Step && step.IsCommand() }
+		isThisCommand := func(step v1alpha2.PrePromotionJob) bool { return step.Name == job.Step && step.IsCommand() }
 		advice := ""
 		if slices.ContainsFunc(c.in.Spec.Steps(), isThisCommand) {
 			advice = ". If that container waits for this step, add it to skipInitContainers of the step"
@@ -118,7 +118,7 @@ func (c *State) StepTrouble(job *world.Job) string {
 
 // describeStepFailure describes the failure of a step, without its logs. Kubernetes deletes the Pods of a Job at its deadline,
 // so only the status may still know what was wrong with them.
-func describeStepFailure(step *v1alpha2.StepStatus, job *world.Job) string {
+func describeStepFailure(step *v1alpha2.PrePromotionJobStatus, job *world.Job) string {
 	why := fmt.Sprintf("Step %s failed", step.Name)
 	if job.Reason == batchv1.JobReasonDeadlineExceeded {
 		why = fmt.Sprintf("Step %s did not finish within job.timeoutSeconds", step.Name)
@@ -132,7 +132,7 @@ func describeStepFailure(step *v1alpha2.StepStatus, job *world.Job) string {
 // failStep ends a step without success. Logs can hold secrets, and events leave the cluster, so only the status gets the logs.
 //
 //guard:i20
-func (c *State) failStep(step *v1alpha2.StepStatus, state v1alpha2.StepState, why, logs string) {
+func (c *State) failStep(step *v1alpha2.PrePromotionJobStatus, state v1alpha2.JobState, why, logs string) {
 	if logs != "" {
 		logs = "Its last log lines: " + text.Clip(logs, 512)
 	}
@@ -149,12 +149,12 @@ func (c *State) failStep(step *v1alpha2.StepStatus, state v1alpha2.StepState, wh
 }
 
 // AwaitsStep reports whether a step belongs to a candidate that can still be promoted.
-func (c *State) AwaitsStep(step *v1alpha2.StepStatus) bool {
+func (c *State) AwaitsStep(step *v1alpha2.PrePromotionJobStatus) bool {
 	return c.Status != nil && c.Status.Digest == step.Digest && c.Status.Halted == nil && !c.in.IsDeleting()
 }
 
 // OwnSteps returns the steps in the status if they are those of the candidate. It is nil until the candidate begins its first step.
-func (c *State) OwnSteps() []v1alpha2.StepStatus {
+func (c *State) OwnSteps() []v1alpha2.PrePromotionJobStatus {
 	if len(c.Steps) == 0 || c.Status == nil || c.Steps[0].Digest != c.Status.Digest {
 		return nil
 	}
@@ -165,13 +165,13 @@ func (c *State) OwnSteps() []v1alpha2.StepStatus {
 // rollback runs no steps, because they succeeded before the promotion.
 //
 //guard:i20
-func (c *State) nextStep() *v1alpha2.Step {
+func (c *State) nextStep() *v1alpha2.PrePromotionJob {
 	if c.IsReinstating() {
 		return nil
 	}
-	return world.Find(c.in.Spec.Steps(), func(step *v1alpha2.Step) bool {
-		isItsSuccess := func(result v1alpha2.StepStatus) bool {
-			return result.Name == step.Name && result.State == v1alpha2.StepSucceeded
+	return world.Find(c.in.Spec.Steps(), func(step *v1alpha2.PrePromotionJob) bool {
+		isItsSuccess := func(result v1alpha2.PrePromotionJobStatus) bool {
+			return result.Name == step.Name && result.State == v1alpha2.JobSucceeded
 		}
 		return !slices.ContainsFunc(c.OwnSteps(), isItsSuccess)
 	})
@@ -186,7 +186,7 @@ func (c *State) IsRunningSteps() bool { return len(c.OwnSteps()) > 0 && !c.Steps
 // StepRuns reports whether the Job of one of the candidate's steps has started, and has not ended.
 func (c *State) StepRuns() bool {
 	steps := c.OwnSteps()
-	return len(steps) > 0 && steps[len(steps)-1].State == v1alpha2.StepRunning
+	return len(steps) > 0 && steps[len(steps)-1].State == v1alpha2.JobRunning
 }
 
 // UnfinishedStep returns the Job of a step that runs or can still start, other than the Job with the name in except. The Job may be
@@ -225,17 +225,17 @@ func (c *State) runStepsIfPermitted(permit *effect.VerifyGate) {
 // The first creates the Job suspended. The second stores the UID of that Job in the status, and then lets the Job run.
 //
 //guard:i20
-func (c *State) runStep(step *v1alpha2.Step, permit effect.Action) {
+func (c *State) runStep(step *v1alpha2.PrePromotionJob, permit effect.Action) {
 	plan := c.planStepJob(step)
 	job := plan.NewJobStatus(&c.in.Release, 0)
-	if listed := world.Find(c.OwnSteps(), func(listed *v1alpha2.StepStatus) bool { return listed.Name == step.Name }); listed != nil {
+	if listed := world.Find(c.OwnSteps(), func(listed *v1alpha2.PrePromotionJobStatus) bool { return listed.Name == step.Name }); listed != nil {
 		job = listed.Job // It can be a later run.
 	}
 	if c.UnfinishedStep(job.Name) != nil {
 		return
 	}
 	current := c.ensureStepIsListed(step, job)
-	if current.State != v1alpha2.StepPending {
+	if current.State != v1alpha2.JobPending {
 		return
 	}
 
@@ -251,7 +251,7 @@ func (c *State) runStep(step *v1alpha2.Step, permit effect.Action) {
 		return // The write creates the Job suspended. A later decision starts it.
 	}
 
-	current.State = v1alpha2.StepRunning
+	current.State = v1alpha2.JobRunning
 	c.startsIrreversibleStep = current.Irreversible
 	if neverStarted {
 		current.StartTime = c.in.Timestamp()
@@ -261,7 +261,7 @@ func (c *State) runStep(step *v1alpha2.Step, permit effect.Action) {
 }
 
 // planStepJob describes the Job that runs a step with the images and the configuration of the candidate.
-func (c *State) planStepJob(step *v1alpha2.Step) effect.JobPlan {
+func (c *State) planStepJob(step *v1alpha2.PrePromotionJob) effect.JobPlan {
 	spec, _ := stepjob.Of(c.in.Spec, step) // A problem would have blocked the candidate.
 	return effect.JobPlan{CreateJob: effect.CreateJob{
 		Task:        world.Task{Step: step.Name, Digest: c.Status.Digest},
@@ -278,7 +278,7 @@ func (c *State) planStepJob(step *v1alpha2.Step) effect.JobPlan {
 // replaces the steps of an earlier digest.
 //
 //guard:i20
-func (c *State) ensureStepIsListed(step *v1alpha2.Step, job v1alpha2.JobStatus) *v1alpha2.StepStatus {
+func (c *State) ensureStepIsListed(step *v1alpha2.PrePromotionJob, job v1alpha2.JobStatus) *v1alpha2.PrePromotionJobStatus {
 	if c.OwnSteps() == nil {
 		c.Steps = nil
 		c.restartChecks() // The earlier results are about the data before the steps.
@@ -287,10 +287,10 @@ func (c *State) ensureStepIsListed(step *v1alpha2.Step, job v1alpha2.JobStatus) 
 
 	isListed := len(c.Steps) > 0 && c.Steps[len(c.Steps)-1].Name == step.Name
 	if !isListed {
-		c.Steps = append(c.Steps, v1alpha2.StepStatus{
+		c.Steps = append(c.Steps, v1alpha2.PrePromotionJobStatus{
 			Name:         step.Name,
 			Digest:       c.Status.Digest,
-			State:        v1alpha2.StepPending,
+			State:        v1alpha2.JobPending,
 			Job:          job,
 			Irreversible: c.in.Spec.Written.Irreversible,
 			StartTime:    c.in.Timestamp(),
@@ -308,9 +308,9 @@ func (c *State) StepPhrase() string {
 			detail = " (" + step.Message + ")"
 		}
 		switch {
-		case step.State == v1alpha2.StepPending && c.GateIsOpenForStep:
+		case step.State == v1alpha2.JobPending && c.GateIsOpenForStep:
 			return "step " + step.Name + " to start" + detail
-		case step.State == v1alpha2.StepRunning:
+		case step.State == v1alpha2.JobRunning:
 			return "step " + step.Name + " to finish" + detail
 		}
 	}

@@ -81,16 +81,16 @@ type StoreRevision struct {
 
 // RestoreOriginal creates a deleted ConfigMap or Secret from its copy. Kubernetes deletes it with its Owners.
 type RestoreOriginal struct {
-	v1alpha2.ConfigCopy
+	v1alpha2.ConfigSnapshot
 	Owners []Ref
 }
 
 // CopyConfig copies a ConfigMap or Secret, if it still has the expected data.
-type CopyConfig struct{ v1alpha2.ConfigCopy }
+type CopyConfig struct{ v1alpha2.ConfigSnapshot }
 
 // RotateSecret writes the values of some keys of a Secret into its copy, if the Secret still has the data with the hash From.
 type RotateSecret struct {
-	v1alpha2.ConfigCopy
+	v1alpha2.ConfigSnapshot
 	From string
 	Keys []string
 }
@@ -163,7 +163,7 @@ type ShiftTraffic struct {
 	Begun bool
 	// Config are the approved ConfigMaps and Secrets. Unless the switch has Begun, the operator
 	// reads them and their copies again as well.
-	Config   []v1alpha2.ConfigCopy
+	Config   []v1alpha2.ConfigSnapshot
 	Services []world.Seen
 	// Ports are the new ports of those Services whose ports change, by their names.
 	Ports map[string][]corev1.ServicePort

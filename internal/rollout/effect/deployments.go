@@ -36,13 +36,13 @@ func (o *Output) ScaleTo(environment world.Environment, size world.Size, because
 
 // EnsureConfigCopies creates missing copies. It returns false if another object has to be deleted
 // first.
-func (o *Output) EnsureConfigCopies(config []v1alpha2.ConfigCopy) bool {
+func (o *Output) EnsureConfigCopies(config []v1alpha2.ConfigSnapshot) bool {
 	free := true
 	for _, c := range config {
 		switch have := o.in.CopyOf(c); {
 		case o.in.CopyIsUsable(c):
 		case have == nil:
-			o.Do(CopyConfig{ConfigCopy: c})
+			o.Do(CopyConfig{ConfigSnapshot: c})
 		case have.Unused && have.Hash == c.Hash && c.Hash != "":
 			o.Do(MarkConfig{ConfigRef: have.ConfigRef, ResourceVersion: have.ResourceVersion})
 		case !have.Foreign && !have.Unread:

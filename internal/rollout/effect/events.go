@@ -99,7 +99,7 @@ const (
 	seeDetails  = "For details: kubectl describe release NAME -n NAMESPACE"
 )
 
-// EventExplanations explains every Event, in the order of a release. docs/observability.md prints it.
+// EventExplanations explains every Event, in the order of a release. docs/operations/monitoring.md prints it.
 func EventExplanations() []Explanation {
 	return []Explanation{
 		{

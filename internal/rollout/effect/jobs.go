@@ -51,7 +51,7 @@ type CreateJob struct {
 	Services []v1alpha2.ServiceRef
 	// Targets are the Pods that a check tests.
 	Targets []jobrun.Target
-	Config  []v1alpha2.ConfigCopy
+	Config  []v1alpha2.ConfigSnapshot
 	Images  []string
 }
 

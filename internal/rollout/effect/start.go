@@ -18,7 +18,7 @@ type VerifyGate struct {
 	BreakGlass *approval.BreakGlassRequest
 	// Policies, Config and ValidUntil are as in ShiftTraffic.
 	Policies   []approval.Policy
-	Config     []v1alpha2.ConfigCopy
+	Config     []v1alpha2.ConfigSnapshot
 	ValidUntil time.Time
 }
 

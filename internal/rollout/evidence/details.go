@@ -166,7 +166,7 @@ func (t *tracker) enqueueRotations(actions []effect.Action) {
 
 		details := record.Details{Name: rotation.Name}
 		nameInID := ""
-		isRotatedSecret := func(config v1alpha2.ConfigCopy) bool { return config.Rotates && config.Name == rotation.Name }
+		isRotatedSecret := func(config v1alpha2.ConfigSnapshot) bool { return config.Rotates && config.Name == rotation.Name }
 		if active != nil && slices.ContainsFunc(active.Config, isRotatedSecret) {
 			details.Digest = active.Digest
 			nameInID = rotation.Name

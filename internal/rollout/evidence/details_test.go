@@ -28,13 +28,13 @@ func newTenant() *tenant {
 	}}
 	w.Release.Status.Active = &v1alpha2.ActiveStatus{RevisionStatus: v1alpha2.RevisionStatus{
 		Digest: "active", Services: []v1alpha2.RoutedService{{ServiceRef: v1alpha2.ServiceRef{Name: "shop"}}},
-		Config: []v1alpha2.ConfigCopy{secret("tls")},
+		Config: []v1alpha2.ConfigSnapshot{secret("tls")},
 	}}
 	w.decide(w.Release.Status)
 	return w
 }
 
-func secret(name string) (c v1alpha2.ConfigCopy) {
+func secret(name string) (c v1alpha2.ConfigSnapshot) {
 	c.Kind, c.Name, c.Rotates = v1alpha2.Secret, name, true
 	return c
 }
@@ -45,7 +45,7 @@ func (w *tenant) decide(st v1alpha2.ReleaseStatus, actions ...effect.Action) {
 
 func (w *tenant) rotate(name string) {
 	w.Secrets.Originals = map[string]configcopy.Secret{name: {Values: configcopy.Values{"key": {Writer: "system:rotator"}}}}
-	w.decide(w.Release.Status, effect.RotateSecret{ConfigCopy: secret(name), Keys: []string{"key"}})
+	w.decide(w.Release.Status, effect.RotateSecret{ConfigSnapshot: secret(name), Keys: []string{"key"}})
 }
 
 // veto lets a user veto a digest and withdraw that. The veto of an author has no rule.

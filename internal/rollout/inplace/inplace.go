@@ -422,9 +422,9 @@ func hashOf(content *v1alpha2.Workload) string {
 }
 
 // copiesOf returns those copies of a revision that a rendered workload uses.
-func copiesOf(rendered *v1alpha2.Workload, config []v1alpha2.ConfigCopy) []v1alpha2.ConfigCopy {
+func copiesOf(rendered *v1alpha2.Workload, config []v1alpha2.ConfigSnapshot) []v1alpha2.ConfigSnapshot {
 	used := configcopy.Sources(*rendered.Pod())
-	return slices.DeleteFunc(slices.Clone(config), func(c v1alpha2.ConfigCopy) bool {
+	return slices.DeleteFunc(slices.Clone(config), func(c v1alpha2.ConfigSnapshot) bool {
 		return !slices.ContainsFunc(used, func(ref configcopy.Source) bool { return ref.Kind == c.Kind && ref.Name == c.Copy })
 	})
 }

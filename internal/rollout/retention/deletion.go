@@ -411,7 +411,7 @@ func (u *State) leaveCopies(staying []*world.Instance, protectedDeployments []ef
 	active := u.serving.Active
 	for _, have := range u.in.Copies {
 		owners := u.usersOf(have.ConfigRef, staying)
-		isThisCopy := func(c v1alpha2.ConfigCopy) bool { return c.Copy == have.Name }
+		isThisCopy := func(c v1alpha2.ConfigSnapshot) bool { return c.Copy == have.Name }
 		revisionMayNeedIt := active == nil || slices.ContainsFunc(slices.Concat(active.Config, u.rollbackTarget().Config), isThisCopy)
 		if len(owners) == 0 && revisionMayNeedIt {
 			owners = protectedDeployments

@@ -276,9 +276,9 @@ func (u *State) restoreCopies(content v1alpha2.RevisionStatus) {
 		case u.in.CopyIsUsable(want) || isUnread:
 			continue
 		case isOnlyMarkedUnused:
-			u.out.EnsureConfigCopies([]v1alpha2.ConfigCopy{want})
+			u.out.EnsureConfigCopies([]v1alpha2.ConfigSnapshot{want})
 		case originalIsUnchanged && !nameIsTaken:
-			u.out.EnsureConfigCopies([]v1alpha2.ConfigCopy{want})
+			u.out.EnsureConfigCopies([]v1alpha2.ConfigSnapshot{want})
 			u.out.RecordWarningEvent(effect.EventConfigRestored, fmt.Sprintf(
 				"Somebody changed or deleted %s %s, the copy of %s for %s. The operator restores it",
 				want.Kind, want.Copy, want.Name, content.Color))

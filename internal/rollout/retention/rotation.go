@@ -27,7 +27,7 @@ func (u *State) rotateSecrets() {
 			continue
 		}
 		original := secrets.Originals[secret.Name]
-		u.out.Do(effect.RotateSecret{ConfigCopy: secret, From: original.Hash, Keys: rotatedKeys})
+		u.out.Do(effect.RotateSecret{ConfigSnapshot: secret, From: original.Hash, Keys: rotatedKeys})
 		if active := u.serving.Active; active != nil && slices.Contains(active.Config, secret) {
 			u.out.RecordEvent(effect.EventSecretRotated, fmt.Sprintf(
 				"%s rotated Secret %s. The operator passes the new values to the active Pods: %s",

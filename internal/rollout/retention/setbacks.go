@@ -138,7 +138,7 @@ func (u *State) recordFailures() {
 		u.addSetback(v1alpha2.Setback{Kind: v1alpha2.SetbackCheckFailure, By: check.Name, Reason: check.Message}, revisionOf(cand), nil)
 	}
 	for _, step := range u.candidate.OwnSteps() {
-		if step.CompletionTime != nil && step.State != v1alpha2.StepSucceeded { // Its message has log lines, which must not reach a chat.
+		if step.CompletionTime != nil && step.State != v1alpha2.JobSucceeded { // Its message has log lines, which must not reach a chat.
 			u.addSetback(v1alpha2.Setback{Kind: v1alpha2.SetbackJobFailure, By: step.Name}, revisionOf(cand), nil)
 		}
 	}

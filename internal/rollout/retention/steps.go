@@ -17,7 +17,7 @@ import (
 //guard:i20
 func (u *State) deleteStepJobIfUnused(job *world.Job) {
 	steps := u.candidate.Steps
-	i := slices.IndexFunc(steps, func(step v1alpha2.StepStatus) bool { return job.IsRunOf(world.TaskOf(&step), step.Job) })
+	i := slices.IndexFunc(steps, func(step v1alpha2.PrePromotionJobStatus) bool { return job.IsRunOf(world.TaskOf(&step), step.Job) })
 	isListed := i >= 0
 
 	if job.Done {
@@ -28,7 +28,7 @@ func (u *State) deleteStepJobIfUnused(job *world.Job) {
 	}
 
 	hasNoPod := job.Suspended || job.CannotCreatePod
-	isAbandoned := isListed && steps[i].State == v1alpha2.StepPending && !u.candidate.AwaitsStep(&steps[i])
+	isAbandoned := isListed && steps[i].State == v1alpha2.JobPending && !u.candidate.AwaitsStep(&steps[i])
 	if hasNoPod && (!isListed || isAbandoned) {
 		// The cache can miss that the Job has started, so the deletion tests its resourceVersion.
 		u.out.Do(effect.Delete{

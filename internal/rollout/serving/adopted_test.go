@@ -84,7 +84,7 @@ func TestRecordingTheAdoptedDeployment(t *testing.T) {
 			p.Source.Adopted.Template.Annotations = map[string]string{v1alpha2.RestartsAnnotation: "1"}
 			p.Source.Adopted.TemplateHash = "other"
 		}, unusable},
-		{"too many ConfigMaps", func(p *Case) { p.InitialRevision.Config = make([]v1alpha2.ConfigCopy, speccheck.MaxCopies+1) },
+		{"too many ConfigMaps", func(p *Case) { p.InitialRevision.Config = make([]v1alpha2.ConfigSnapshot, speccheck.MaxCopies+1) },
 			unusable + ", -adopted.copyTemplateHash, adopted.revisionHash=..."},
 		{"a Service also selects another Deployment", func(p *Case) { p.WorkloadBesideAdopted = "deployment/canary" }, unusable},
 		{"the old Pods violate the Pod Security level", func(p *Case) { p.Policies[0].PodSecurity = "restricted" },

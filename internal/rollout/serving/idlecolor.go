@@ -80,7 +80,7 @@ func (s *State) canReclaimIdleColor() bool {
 	if s.Active.IdleColor == "" || target == nil || s.Active.Irreversible {
 		return false
 	}
-	lacksCopy := slices.ContainsFunc(target.Config, func(wanted v1alpha2.ConfigCopy) bool { return !canRestoreCopy(s.in, wanted) })
+	lacksCopy := slices.ContainsFunc(target.Config, func(wanted v1alpha2.ConfigSnapshot) bool { return !canRestoreCopy(s.in, wanted) })
 	return s.in.ContentOf(target) != nil && !lacksCopy && s.idleEnvironmentOf(target).Foreign() == nil
 }
 

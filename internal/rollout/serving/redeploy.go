@@ -226,7 +226,7 @@ func (s *State) activeServiceReaches(color v1alpha2.Color) bool {
 // that is impossible, because an original has changed.
 //
 //guard:i1
-func (s *State) restoreConfigCopies(config []v1alpha2.ConfigCopy) (possible bool) {
+func (s *State) restoreConfigCopies(config []v1alpha2.ConfigSnapshot) (possible bool) {
 	for _, wanted := range config {
 		if !canRestoreCopy(s.in, wanted) {
 			return false
@@ -239,7 +239,7 @@ func (s *State) restoreConfigCopies(config []v1alpha2.ConfigCopy) (possible bool
 // canRestoreCopy reports whether a copy may still have its data, or whether the original has.
 //
 //guard:i1
-func canRestoreCopy(in *world.World, wanted v1alpha2.ConfigCopy) bool {
+func canRestoreCopy(in *world.World, wanted v1alpha2.ConfigSnapshot) bool {
 	if in.CopyIsUsable(wanted) {
 		return true
 	}

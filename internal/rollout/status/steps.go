@@ -12,7 +12,7 @@ import (
 func (r *report) succeededStepsPhrase() string {
 	var names []string
 	for _, step := range r.candidate.OwnSteps() {
-		if step.State == v1alpha2.StepSucceeded {
+		if step.State == v1alpha2.JobSucceeded {
 			names = append(names, step.Name)
 		}
 	}

@@ -16,7 +16,7 @@ import (
 // Config describes the ConfigMaps and Secrets of the newest revision.
 type Config struct {
 	// Wanted are the copies that the Pod templates of the spec need.
-	Wanted []v1alpha2.ConfigCopy
+	Wanted []v1alpha2.ConfigSnapshot
 	// Live are the originals that Pods use without a copy.
 	Live []v1alpha2.ConfigRef
 	// Missing lists what people have to fix before the operator can copy them. Each message
@@ -38,7 +38,7 @@ type Original struct {
 //
 //guard:i6
 func (w *World) ChangedConfig(active *v1alpha2.ActiveStatus) (changed []authors.ChangedObject) {
-	had := map[v1alpha2.ConfigRef]v1alpha2.ConfigCopy{}
+	had := map[v1alpha2.ConfigRef]v1alpha2.ConfigSnapshot{}
 	if active != nil {
 		for _, c := range active.Config {
 			had[c.Original()] = c
@@ -70,12 +70,12 @@ func (w *World) promotedRevisionHas(active *v1alpha2.ActiveStatus, ref v1alpha2.
 	if active != nil { // this decision may have promoted it
 		revisions = append(revisions, &active.RevisionStatus)
 	}
-	hasData := func(c v1alpha2.ConfigCopy) bool { return c.Kind == ref.Kind && c.Name == ref.Name && !c.Absent }
+	hasData := func(c v1alpha2.ConfigSnapshot) bool { return c.Kind == ref.Kind && c.Name == ref.Name && !c.Absent }
 	return slices.ContainsFunc(revisions, func(r *v1alpha2.RevisionStatus) bool { return slices.ContainsFunc(r.Config, hasData) })
 }
 
 // NewConfig returns the copies that the next approval covers: those of the spec, and those of the revision that arrived.
-func (w *World) NewConfig() []v1alpha2.ConfigCopy {
+func (w *World) NewConfig() []v1alpha2.ConfigSnapshot {
 	if w.InitialRevision == nil {
 		return w.Config.Wanted
 	}
@@ -98,14 +98,14 @@ type Copy struct {
 }
 
 // CopyOf returns the object with the name of a copy, or nil.
-func (w *World) CopyOf(c v1alpha2.ConfigCopy) *Copy {
+func (w *World) CopyOf(c v1alpha2.ConfigSnapshot) *Copy {
 	return Find(w.Copies, func(have *Copy) bool { return have.Kind == c.Kind && have.Name == c.Copy })
 }
 
 // CopyIsUsable reports whether a copy exists, has the expected data and is in use.
 //
 //guard:i1
-func (w *World) CopyIsUsable(c v1alpha2.ConfigCopy) bool {
+func (w *World) CopyIsUsable(c v1alpha2.ConfigSnapshot) bool {
 	have := w.CopyOf(c)
 	if have == nil || have.Foreign || have.Unused {
 		return false
@@ -114,8 +114,8 @@ func (w *World) CopyIsUsable(c v1alpha2.ConfigCopy) bool {
 }
 
 // CopiesAreUsable reports whether all copies of a revision are valid.
-func (w *World) CopiesAreUsable(config []v1alpha2.ConfigCopy) bool {
-	return !slices.ContainsFunc(config, func(c v1alpha2.ConfigCopy) bool { return !w.CopyIsUsable(c) })
+func (w *World) CopiesAreUsable(config []v1alpha2.ConfigSnapshot) bool {
+	return !slices.ContainsFunc(config, func(c v1alpha2.ConfigSnapshot) bool { return !w.CopyIsUsable(c) })
 }
 
 // Uses reports whether the template of an instance refers to a ConfigMap or Secret.
@@ -126,7 +126,7 @@ func (d *Instance) Uses(ref v1alpha2.ConfigRef) bool {
 // KnownRevision identifies a revision of the status by its hash, and has its copies.
 type KnownRevision struct {
 	Hash   string
-	Config []v1alpha2.ConfigCopy
+	Config []v1alpha2.ConfigSnapshot
 }
 
 // KnownRevisions returns the revisions in a status. Rotations can make several of them equal to the spec, and then
@@ -163,7 +163,7 @@ func (w *World) NeededCopies(st *v1alpha2.ReleaseStatus) sets.Set[v1alpha2.Confi
 }
 
 // RotatingCopies returns the rotating copies of all known revisions, each once.
-func (w *World) RotatingCopies() (copies []v1alpha2.ConfigCopy) {
+func (w *World) RotatingCopies() (copies []v1alpha2.ConfigSnapshot) {
 	for _, revision := range w.KnownRevisions(&w.Release.Status) {
 		for _, c := range revision.Config {
 			if c.Rotates && !slices.Contains(copies, c) {
@@ -175,8 +175,8 @@ func (w *World) RotatingCopies() (copies []v1alpha2.ConfigCopy) {
 }
 
 // RotationPending reports whether the operator is about to write new values into one of the copies.
-func (w *World) RotationPending(config []v1alpha2.ConfigCopy) bool {
-	return slices.ContainsFunc(config, func(c v1alpha2.ConfigCopy) bool {
+func (w *World) RotationPending(config []v1alpha2.ConfigSnapshot) bool {
+	return slices.ContainsFunc(config, func(c v1alpha2.ConfigSnapshot) bool {
 		d, _ := w.Secrets.Difference(c)
 		return len(d.Rotated) > 0
 	})

@@ -81,7 +81,7 @@ type InitialRevision struct {
 	// Missing says which of its ConfigMaps and Secrets the operator cannot copy.
 	Missing []string
 	// CopiesOfDeletedOriginals are the copies whose original somebody has deleted, and that the spec no longer uses.
-	CopiesOfDeletedOriginals []v1alpha2.ConfigCopy
+	CopiesOfDeletedOriginals []v1alpha2.ConfigSnapshot
 }
 
 // Pod is one Pod of an Instance.

@@ -13,7 +13,9 @@ import (
 type Task struct{ Check, Step, Digest string }
 
 // TaskOf returns the Task of a step in the status.
-func TaskOf(step *v1alpha2.StepStatus) Task { return Task{Step: step.Name, Digest: step.Digest} }
+func TaskOf(step *v1alpha2.PrePromotionJobStatus) Task {
+	return Task{Step: step.Name, Digest: step.Digest}
+}
 
 // Job is the Job of a check or step, or a foreign Job with the name of one.
 type Job struct {

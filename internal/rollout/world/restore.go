@@ -19,7 +19,7 @@ import (
 type Restore struct {
 	Color v1alpha2.Color
 	// Config are the copies that its Pods use, with the hashes of their data in this cluster.
-	Config []v1alpha2.ConfigCopy
+	Config []v1alpha2.ConfigSnapshot
 	// Stored is the revision that the backup has for the Deployment of that color, or nil.
 	Stored *revision.Stored
 	// Missing is a copy that the backup did not have, or the zero value.

@@ -60,7 +60,7 @@ func (w *World) SealRevision(r revision.Revision, before string) (*revision.Stor
 // stored, so a rotation changes no digest.
 //
 //guard:i1
-func (w *World) SecretKeysOf(config []v1alpha2.ConfigCopy) map[string]map[string]string {
+func (w *World) SecretKeysOf(config []v1alpha2.ConfigSnapshot) map[string]map[string]string {
 	keys := map[string]map[string]string{}
 	for _, c := range config {
 		original := w.Secrets.Originals[c.Name]

@@ -39,7 +39,7 @@ func TestPodsThatRunSomethingElse(t *testing.T) {
 func TestEarlierDataOfConfig(t *testing.T) {
 	ask := func(p *Case, _ *none) any { return p.ChangedConfig(p.Status.Active)[0].ActiveHash }
 	tables.Answer(t, All(SettingsWanted, func(p *Case) {
-		p.Status.Active.Config = []v1alpha2.ConfigCopy{{Kind: Settings.Kind, Name: Settings.Name, Hash: "c0"}}
+		p.Status.Active.Config = []v1alpha2.ConfigSnapshot{{Kind: Settings.Kind, Name: Settings.Name, Hash: "c0"}}
 	}), ask, []Row{
 		{"it had other data", AsIs, "c0"},
 		{"it did not exist", func(p *Case) { p.Status.Active.Config[0].Absent = true }, NoEffect},
@@ -102,19 +102,19 @@ func TestAnEmptyValueDoesNotMatchAMissingLabel(t *testing.T) {
 }
 
 func TestARevisionKeepsTheKeysOfARotatingSecret(t *testing.T) {
-	p, db := Stable(), v1alpha2.ConfigCopy{Kind: v1alpha2.Secret, Name: "db", Copy: "db-1", Hash: "h1", Rotates: true}
+	p, db := Stable(), v1alpha2.ConfigSnapshot{Kind: v1alpha2.Secret, Name: "db", Copy: "db-1", Hash: "h1", Rotates: true}
 	write := func(hash string, password byte) *revision.Stored {
 		p.Secrets.Originals = map[string]configcopy.Secret{"db": {Hash: hash, Values: configcopy.Values{"user": {}, "password": {Hash: [16]byte{password}}}}}
 		stored, _ := p.SealRevision(p.NewestRevision(), "")
 		return stored
 	}
-	p.Config.Wanted = []v1alpha2.ConfigCopy{db}
+	p.Config.Wanted = []v1alpha2.ConfigSnapshot{db}
 	approved := write("h1", 1)
 	p.Revisions = []world.RevisionObject{{Stored: approved}}
 	if rotated := write("h2", 2); rotated.Digest != approved.Digest {
 		t.Errorf("a rotation changes the keys from %v to %v", approved.SecretKeys, rotated.SecretKeys)
 	}
-	p.Config.Wanted = []v1alpha2.ConfigCopy{{Kind: v1alpha2.Secret, Name: "db", Copy: "db-3", Hash: "h3"}}
+	p.Config.Wanted = []v1alpha2.ConfigSnapshot{{Kind: v1alpha2.Secret, Name: "db", Copy: "db-3", Hash: "h3"}}
 	changes := strings.Join(revision.Lines(revision.Diff(&approved.Revision, &write("h3", 3).Revision, nil)), "\n")
 	if !strings.Contains(changes, "keys.password") || strings.Contains(changes, "keys.user") {
 		t.Errorf("after a person has changed the password, approvers see:\n%s", changes)

@@ -110,7 +110,7 @@ func sharedVolumeClaim(workload resolved.Workload) []Finding {
 	return []Finding{{
 		ID:          "VolumeClaim",
 		Problem:     "Both colors use PersistentVolumeClaim " + volumes[i].PersistentVolumeClaim.ClaimName + " at the same time",
-		Advice:      "With access mode ReadWriteOncePod, the next revision could not start (docs/comparison.md)",
+		Advice:      "With access mode ReadWriteOncePod, the next revision could not start (docs/concepts/comparison.md)",
 		OnlyAtWrite: true,
 	}}
 }
@@ -198,7 +198,7 @@ func unusedSurge(workload resolved.Workload) []Finding {
 	return []Finding{{
 		ID:          "MaxSurge",
 		Problem:     "Deployment " + workload.Source + " has maxSurge 0, but all Pods of a candidate run beside the active Pods",
-		Advice:      "Make room for twice the Pods (docs/scaling.md)",
+		Advice:      "Make room for twice the Pods (docs/user-guide/scaling.md)",
 		OnlyAtWrite: true,
 	}}
 }

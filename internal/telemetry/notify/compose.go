@@ -35,7 +35,7 @@ type eventData struct {
 	Tested bool `json:"tested,omitempty"`
 	// Steps are the names of the steps of the candidate, so that a request for votes can name them.
 	Steps []string `json:"steps,omitempty"`
-	// Message comes from the event. Meaning and Next explain its reason, as in docs/observability.md.
+	// Message comes from the event. Meaning and Next explain its reason, as in docs/operations/monitoring.md.
 	Message string `json:"message"`
 	Meaning string `json:"meaning,omitempty"`
 	Next    string `json:"next,omitempty"`

@@ -16,9 +16,9 @@ import (
 	"time"
 )
 
-// The receiver in docs/observability.md accepts correct signatures only.
+// The receiver in docs/operations/monitoring.md accepts correct signatures only.
 func TestDocumentedReceiver(t *testing.T) {
-	page, err := os.ReadFile("../../../docs/observability.md")
+	page, err := os.ReadFile("../../../docs/operations/monitoring.md")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -67,7 +67,7 @@ func New(o Options) (*Sender, error) {
 	}
 	for _, reason := range o.Reasons {
 		if _, known := effect.ExplainEvent(reason); !known {
-			return nil, fmt.Errorf("--notify-reasons: unknown event %q; docs/observability.md lists all events", reason)
+			return nil, fmt.Errorf("--notify-reasons: unknown event %q; docs/operations/monitoring.md lists all events", reason)
 		}
 	}
 

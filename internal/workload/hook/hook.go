@@ -166,7 +166,7 @@ func RunsEarlier(job string) string {
 // Content returns what a step takes from a Job. It is the same for a manifest with its defaults, and before and after Hold.
 //
 //guard:i20
-func Content(job *batchv1.Job) (v1alpha2.StepJob, error) {
+func Content(job *batchv1.Job) (v1alpha2.JobSpec, error) {
 	template := job.Spec.Template.DeepCopy()
 	template.ObjectMeta = metav1.ObjectMeta{Labels: template.Labels, Annotations: template.Annotations}
 	for _, label := range []string{batchv1.JobNameLabel, batchv1.ControllerUidLabel, "job-name", "controller-uid"} {
@@ -175,7 +175,7 @@ func Content(job *batchv1.Job) (v1alpha2.StepJob, error) {
 	deadline := ptr.Deref(job.Spec.ActiveDeadlineSeconds, ptr.Deref(template.Spec.ActiveDeadlineSeconds, 0))
 	template.Spec.ActiveDeadlineSeconds = nil
 
-	content := v1alpha2.StepJob{
+	content := v1alpha2.JobSpec{
 		TimeoutSeconds: int32(min(deadline, math.MaxInt32)),
 		BackoffLimit:   ptr.Deref(job.Spec.BackoffLimit, defaultBackoffLimit),
 	}
@@ -190,7 +190,7 @@ const defaultBackoffLimit = 6
 // Hash identifies a result of Content, with 32 lower-case hex digits.
 //
 //guard:i1
-func Hash(content v1alpha2.StepJob) string {
+func Hash(content v1alpha2.JobSpec) string {
 	text := fmt.Appendf(nil, "countersign.dev/hook/v1 %d %d %s", content.TimeoutSeconds, content.BackoffLimit, content.Template.Raw)
 	sum := sha256.Sum256(text)
 	return hex.EncodeToString(sum[:16])

@@ -73,7 +73,7 @@ func objectKey(kind v1alpha2.ConfigKind, name string) string { return string(kin
 type Input struct {
 	Spec resolved.Spec
 	// Config are the ConfigMaps and Secrets that the operator copies.
-	Config []v1alpha2.ConfigCopy
+	Config []v1alpha2.ConfigSnapshot
 	// Ports are those in the manifests of the Services, by name.
 	Ports map[string][]corev1.ServicePort
 	// Routes has the workload that each Service's own selector matches. The backend is empty if it matches none.
@@ -152,7 +152,7 @@ func normalSource(workload v1alpha2.Workload) object {
 // normalHook returns the normal form of the hook Job in the jobRef of a step.
 //
 //guard:i6
-func normalHook(job v1alpha2.StepJob) object {
+func normalHook(job v1alpha2.JobSpec) object {
 	template, _ := job.PodTemplate() // it comes from a Job
 	hideChecksums(&template)
 	spec := objectSpec{Template: template, ActiveDeadlineSeconds: job.TimeoutSeconds, BackoffLimit: job.BackoffLimit}

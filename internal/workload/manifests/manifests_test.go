@@ -181,7 +181,7 @@ func TestTheFormHasNothingOfASecret(t *testing.T) {
 		}
 	}
 	in := inCluster(t, chart)
-	in.Config = append(in.Config, v1alpha2.ConfigCopy{Kind: v1alpha2.Secret, Name: "password", Hash: secretSum})
+	in.Config = append(in.Config, v1alpha2.ConfigSnapshot{Kind: v1alpha2.Secret, Name: "password", Hash: secretSum})
 	if raw, _ := json.Marshal(normalForm(in)); strings.Contains(string(raw), secretSum) {
 		t.Errorf("the form has the hash: %s", raw)
 	}
@@ -196,7 +196,7 @@ func TestTheFormHasNothingOfASecret(t *testing.T) {
 func TestAnAbsentConfigMapDiffersFromAnEmptyOne(t *testing.T) {
 	text := changed(t, `, data: {tax: "19"}`, "")
 	in := inCluster(t, text)
-	in.Config = []v1alpha2.ConfigCopy{{Kind: v1alpha2.ConfigMap, Name: "settings", Absent: true, Hash: configcopy.Hasher{}.ConfigMap(&corev1.ConfigMap{})}}
+	in.Config = []v1alpha2.ConfigSnapshot{{Kind: v1alpha2.ConfigMap, Name: "settings", Absent: true, Hash: configcopy.Hasher{}.ConfigMap(&corev1.ConfigMap{})}}
 	if Of(in).Difference(attest(t, text).Form) == "" {
 		t.Error("they match")
 	}

@@ -170,7 +170,7 @@ func (r *rendered) readInput(release objectID) (in Input, err error) {
 		}
 		if found {
 			hash := configcopy.Hasher{}.ConfigMap(&configMap)
-			in.Config = append(in.Config, v1alpha2.ConfigCopy{Kind: source.Kind, Name: source.Name, Hash: hash})
+			in.Config = append(in.Config, v1alpha2.ConfigSnapshot{Kind: source.Kind, Name: source.Name, Hash: hash})
 		}
 	}
 
@@ -228,8 +228,8 @@ func (r *rendered) readSources(rel *v1alpha2.Release, namespace string) (sources
 }
 
 // readHooks returns the Jobs that the steps of a spec name. A chart can have turned off such a Job.
-func (r *rendered) readHooks(spec v1alpha2.ReleaseSpec, namespace string) (map[string]v1alpha2.StepJob, error) {
-	hooks := map[string]v1alpha2.StepJob{}
+func (r *rendered) readHooks(spec v1alpha2.ReleaseSpec, namespace string) (map[string]v1alpha2.JobSpec, error) {
+	hooks := map[string]v1alpha2.JobSpec{}
 	for _, use := range spec.HookUses() {
 		for id := range r.objects {
 			if id.apiVersion != "batch/v1" || id.kind != "Job" || id.namespace != namespace || !use.JobRef.Matches(id.name) {

@@ -65,7 +65,7 @@ func (b *Testbed) installManifests(t framework.T) {
 
 	b.Apply(t, framework.Admin, &rbacv1.ClusterRoleBinding{
 		ObjectMeta: metav1.ObjectMeta{Name: "testbed:approvers"},
-		RoleRef:    rbacv1.RoleRef{APIGroup: rbacv1.GroupName, Kind: "ClusterRole", Name: "release-approver"},
+		RoleRef:    rbacv1.RoleRef{APIGroup: rbacv1.GroupName, Kind: "ClusterRole", Name: "countersign-release-approver"},
 		Subjects:   []rbacv1.Subject{{APIGroup: rbacv1.GroupName, Kind: rbacv1.GroupKind, Name: "qa"}},
 	})
 	policy := framework.NewPolicy(NamespacePrefix + "*")

@@ -46,9 +46,9 @@ var sharedCluster = framework.Share(func(t framework.T) *chartCluster {
 	const group = "admissionregistration.k8s.io/"
 	c.KubectlApply(t, framework.Admin, strings.ReplaceAll(clusterManifests, group+"v1", group+c.Plane.MutatingAdmissionPolicyVersion()))
 	c.GrantEverywhere(t, "chart-writer", "developers", "product")
-	c.GrantEverywhere(t, "release-approver", "developers", "qa", "security")
+	c.GrantEverywhere(t, "countersign-release-approver", "developers", "qa", "security")
 	c.GrantEverywhere(t, "edit", "product")
-	c.GrantEverywhere(t, "release-owner", "product")
+	c.GrantEverywhere(t, "countersign-release-owner", "product")
 	framework.Eventually(t, "HTTPRoutes are served", func() error { return c.ListCached(metav1.NamespaceDefault, newHTTPRouteList()) })
 
 	for _, kind := range []client.Object{&corev1.Pod{}, &batchv1.Job{}, &v1alpha2.Release{}} {

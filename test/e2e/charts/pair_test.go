@@ -27,7 +27,7 @@ import (
 	"github.com/countersign/countersign/test/framework"
 )
 
-// owner has the role release-owner, and runs Helm instead of the developer if a change deletes the Release.
+// owner has the role countersign-release-owner, and runs Helm instead of the developer if a change deletes the Release.
 const owner = "carol"
 
 // A pair is one installation of a chart: a namespace with Countersign, and its plain twin.

@@ -236,10 +236,10 @@ func withoutUnusedVolumes(original *corev1.PodTemplateSpec) *corev1.PodTemplateS
 func (s snapshot) contentOf(workload scaffold.Object) map[string]any {
 	template := withoutUnusedVolumes(templateOf(workload))
 	content := map[string]any{}
-	var backToOriginals []v1alpha2.ConfigCopy
+	var backToOriginals []v1alpha2.ConfigSnapshot
 	for _, source := range configcopy.Sources(*template) {
 		original := s.originalName(source.ConfigRef)
-		backToOriginals = append(backToOriginals, v1alpha2.ConfigCopy{Kind: source.Kind, Name: source.Name, Copy: original})
+		backToOriginals = append(backToOriginals, v1alpha2.ConfigSnapshot{Kind: source.Kind, Name: source.Name, Copy: original})
 		object := s.findConfig(source.ConfigRef)
 		if object == nil && source.Required != "" {
 			content[fmt.Sprint(source.Kind, " ", original)] = "is missing"

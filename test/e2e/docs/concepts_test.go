@@ -13,15 +13,15 @@ import (
 
 var arrow = regexp.MustCompile(`(?m)^ +(\S+) --> (\w+|\[\*\])`)
 
-// TestPicture checks that the diagram in docs/concepts.md has all phases, and no others.
+// TestPicture checks that the diagram in docs/concepts/terminology.md has all phases, and no others.
 func TestPicture(t *testing.T) {
-	page, err := os.ReadFile(filepath.Join(root, "docs", "concepts.md"))
+	page, err := os.ReadFile(filepath.Join(root, "docs", "concepts", "terminology.md"))
 	if err != nil {
 		t.Fatal(err)
 	}
 	_, picture, ok := strings.Cut(string(page), "```mermaid\n")
 	if !ok {
-		t.Fatal("docs/concepts.md has no picture")
+		t.Fatal("docs/concepts/terminology.md has no picture")
 	}
 	picture, _, _ = strings.Cut(picture, "```")
 	shown := map[string]bool{}

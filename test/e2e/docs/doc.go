@@ -5,7 +5,7 @@
 // CONTRIBUTING.md explains how to mark a block of commands. It needs root on Linux.
 //
 //	make test-e2e SUITE=docs
-//	make test-e2e SUITE=docs RUN=TestPages/approve.md
+//	make test-e2e SUITE=docs RUN=TestPages/approvals.md
 //	make test-e2e SUITE=docs RUN=TestPages/picture.md FLAGS=-record   # also writes docs/images/release.svg
 //
 // The commands run in a copy of the checkout. Those of README.md always run first, because they start the cluster.

@@ -188,11 +188,11 @@ func TestShell(t *testing.T) {
 
 // TestLinks checks the links within the repository.
 func TestLinks(t *testing.T) {
-	names, err := filepath.Glob(root + "/docs/*.md")
+	names, err := filepath.Glob(root + "/docs/*/*.md")
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, name := range []string{"README.md", "CONTRIBUTING.md", "ARCHITECTURE.md", "SECURITY.md"} {
+	for _, name := range []string{"README.md", "docs/README.md", "CHANGELOG.md", "CONTRIBUTING.md", "ARCHITECTURE.md", "SECURITY.md"} {
 		names = append(names, filepath.Join(root, name))
 	}
 	found := 0
@@ -238,12 +238,12 @@ func TestEveryPageIsInTheIndex(t *testing.T) {
 			reached[filepath.Join(filepath.Dir(from), file)] = true
 		}
 	}
-	pages, err := filepath.Glob(root + "/docs/*.md")
+	pages, err := filepath.Glob(root + "/docs/*/*.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, page := range pages {
-		if page := "docs/" + filepath.Base(page); page != "docs/README.md" && !reached[page] {
+		if page := strings.TrimPrefix(page, root+"/"); !reached[page] {
 			t.Errorf("neither README.md nor docs/README.md links to %s", page)
 		}
 	}

@@ -14,14 +14,14 @@ import (
 // reads matches the commands of the plugin whose output is in its golden files.
 var reads = regexp.MustCompile(`^kubectl countersign (status|explain|diff|history|doctor) shop -n shop\b`)
 
-// TestPluginShowsItsGoldenFiles checks that docs/plugin.md shows the output in the plugin's golden
+// TestPluginShowsItsGoldenFiles checks that docs/reference/plugin.md shows the output in the plugin's golden
 // files.
 func TestPluginShowsItsGoldenFiles(t *testing.T) {
-	source, err := os.ReadFile(filepath.Join(root, "docs", "plugin.md"))
+	source, err := os.ReadFile(filepath.Join(root, "docs", "reference", "plugin.md"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	d, err := parse("docs/plugin.md", source)
+	d, err := parse("docs/reference/plugin.md", source)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -41,7 +41,7 @@ func TestPluginShowsItsGoldenFiles(t *testing.T) {
 			}
 			found++
 			if !inGolden(t, read[1], *s.shown) {
-				t.Errorf("docs/plugin.md:%d: no golden file of %s has this output", s.line, read[1])
+				t.Errorf("docs/reference/plugin.md:%d: no golden file of %s has this output", s.line, read[1])
 			}
 		}
 	}

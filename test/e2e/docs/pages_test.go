@@ -25,8 +25,8 @@ const (
 	// readme is the first page, which starts the cluster.
 	readme = "README.md"
 	// These pages come last, because they uninstall Countersign and install it in another way.
-	quickstart = "docs/quickstart.md"
-	install    = "docs/install.md"
+	quickstart = "docs/getting-started/quickstart.md"
+	install    = "docs/getting-started/installation.md"
 )
 
 var record = flag.Bool("record", false, "write "+picture+" from the output of "+picturePage)
@@ -94,11 +94,11 @@ func saveArtifacts(t framework.T) {
 
 // read returns all documents in the order in which they run.
 func read(root string) ([]document, error) {
-	names, err := filepath.Glob(filepath.Join(root, "docs", "*.md"))
+	names, err := filepath.Glob(filepath.Join(root, "docs", "*", "*.md"))
 	if err != nil {
 		return nil, err
 	}
-	slices.Sort(names)
+	slices.SortFunc(names, func(a, b string) int { return cmp.Compare(filepath.Base(a), filepath.Base(b)) })
 	var documents []document
 	for _, file := range append([]string{filepath.Join(root, readme), filepath.Join(root, picturePage)}, names...) {
 		source, err := os.ReadFile(file)

@@ -127,7 +127,7 @@ func hook(t *testing.T, s *shop) {
 		return nil
 	})
 	if image := s.deployment(t, "shop").Spec.Template.Spec.Containers[0].Image; !strings.HasSuffix(image, "v2") {
-		t.Fatalf("Argo CD applied %s while its sync waited, so docs/gitops.md is outdated", image)
+		t.Fatalf("Argo CD applied %s while its sync waited, so docs/user-guide/gitops.md is outdated", image)
 	}
 	terminate()
 	digest := s.awaitNewCandidate(t)

@@ -15,16 +15,16 @@ import (
 	"github.com/countersign/countersign/test/framework"
 )
 
-// TestExamplesAgree checks that docs/gitops.md shows the health checks that the scenarios run.
+// TestExamplesAgree checks that docs/user-guide/gitops.md shows the health checks that the scenarios run.
 func TestExamplesAgree(t *testing.T) {
 	for kind, file := range map[string]string{kustomization: flux.example, helmRelease: helm.example} {
-		_, rest, _ := strings.Cut(readFile(t, "docs/gitops.md"), "### Ready status of a "+kind)
+		_, rest, _ := strings.Cut(readFile(t, "docs/user-guide/gitops.md"), "### Ready status of a "+kind)
 		_, rest, _ = strings.Cut(rest, "```yaml\n")
 		block, _, _ := strings.Cut(rest, "```")
 		got := expressions(t, block)
 		tried := expressions(t, readFile(t, examples+file))
 		if !reflect.DeepEqual(got, tried) {
-			t.Errorf("for a %s, docs/gitops.md has %v, and %s has %v", kind, got, file, tried)
+			t.Errorf("for a %s, docs/user-guide/gitops.md has %v, and %s has %v", kind, got, file, tried)
 		}
 	}
 }

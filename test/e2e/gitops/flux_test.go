@@ -59,7 +59,7 @@ func revertOfBrokenCandidate(t *testing.T, s *shop) {
 func installTimesOut(t *testing.T, s *shop) {
 	health := s.commit(t, v1)
 	if health != "Failed" {
-		t.Fatalf("Flux shows %s before the first promotion, so docs/gitops.md is outdated", health)
+		t.Fatalf("Flux shows %s before the first promotion, so docs/user-guide/gitops.md is outdated", health)
 	}
 	digest := s.awaitNewCandidate(t)
 	s.approveNow(t, digest, v1)

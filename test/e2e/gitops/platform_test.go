@@ -126,7 +126,7 @@ func (p *platform) startArgoCD(t *testing.T) {
 		p.Kubectl(t, framework.Admin, "apply", "--server-side", "-n", namespace, "-f", source+"/manifests/base/config/argocd-cm.yaml")
 	}
 	p.Kubectl(t, framework.Admin, "patch", "configmap", "argocd-cm", "-n", argoCD.namespace,
-		"--type=merge", "--patch-file", "config/gitops/argocd/argocd-cm.yaml") // as in docs/gitops.md
+		"--type=merge", "--patch-file", "config/gitops/argocd/argocd-cm.yaml") // as in docs/user-guide/gitops.md
 
 	const verifyScript = "git-verify-wrapper.sh" // Argo CD looks for it on the PATH
 	script, err := os.ReadFile(filepath.Join(source, "hack", verifyScript))

@@ -34,7 +34,7 @@ type tool struct {
 	example string
 	// settings are more fields of the object, in YAML.
 	settings string
-	// The health that the tool shows for each state of the Release, as docs/gitops.md says.
+	// The health that the tool shows for each state of the Release, as docs/user-guide/gitops.md says.
 	stable, waiting, observing, stalled string
 }
 

@@ -59,7 +59,7 @@ func newApp(t *testing.T, s setup) *app {
 	_, name, _ := strings.Cut(t.Name(), "/")
 	options := framework.AppOptions{Namespace: strings.ReplaceAll(name, "/", "-"), WithoutService: true, Policy: s.policy}
 	a := &app{App: cluster(t).NewApp(t, options), setup: s}
-	a.Grant(t, "release-approver", "sre-oncall")
+	a.Grant(t, "countersign-release-approver", "sre-oncall")
 	if s.database {
 		a.Apply(t, framework.Admin, &corev1.Pod{
 			ObjectMeta: metav1.ObjectMeta{Namespace: a.Namespace, Name: "database", Labels: map[string]string{"app": "database"}},

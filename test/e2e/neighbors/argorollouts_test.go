@@ -82,14 +82,14 @@ func startRollout(t *testing.T, a *testapp.App, manifests string) {
 	a.KubectlAsDeveloper(t, "wait", "--for=condition=Healthy", "rollout/shop", "--timeout=2m")
 }
 
-// migrateToRelease runs the commands of docs/argo-rollouts.md under traffic.
+// migrateToRelease runs the commands of docs/getting-started/argo-rollouts.md under traffic.
 func migrateToRelease(t *testing.T, a *testapp.App) {
 	a.AwaitRoutes(t)
 	a.StartWitness(t, "v1")
 
 	deployment := testapp.WriteFile(t, "deployment.yaml", fmt.Sprintf(workloadManifest, "apps/v1", "Deployment"))
 	asDeveloper := fmt.Sprintf(`kubectl() { %q --context %s -n %s "$@"; }`, a.Local.Kubectl(), framework.Developer, a.Namespace)
-	commands := strings.Join(codeBlocks(t, "docs/argo-rollouts.md"), "")
+	commands := strings.Join(codeBlocks(t, "docs/getting-started/argo-rollouts.md"), "")
 	script := testapp.WriteFile(t, "migrate.sh", asDeveloper+"\n"+strings.ReplaceAll(commands, "deployment.yaml", deployment))
 	a.Exec(t, framework.Command{Path: "bash", Args: []string{"-e", script}})
 

@@ -38,7 +38,7 @@ func testCertificateRenewal(t *testing.T, a *testapp.App) {
 	a.StartProcess(t, controller.path, nil, a.ServiceAccountKubeconfig(t, controller.namespace, "cert-manager"))
 	a.BootstrapChart(t)
 	a.StartWitness(t, "v1")
-	trustCertManager := codeBlockWith(t, "docs/policies.md", "cert-manager:cert-manager")
+	trustCertManager := codeBlockWith(t, "docs/user-guide/policies.md", "cert-manager:cert-manager")
 	a.Kubectl(t, framework.Admin, "patch", "approvalpolicy", a.Namespace, "--type=merge", "-p", trustCertManager)
 	a.ApplyYAML(t, framework.Admin, certificate)
 	a.Kubectl(t, framework.Admin, "wait", "--for=condition=Ready", "certificate/shop", "-n", a.Namespace, "--timeout=2m")

@@ -41,7 +41,7 @@ func testSignIn(t *testing.T, a *testapp.App) {
 	a.Reconnect(t, "v2")
 }
 
-// enableWebUI follows docs/web.md.
+// enableWebUI follows docs/operations/web-ui.md.
 func enableWebUI(t *testing.T, a *testapp.App) {
 	certificates := newCertificates(t)
 	address := nextAddress()
@@ -59,10 +59,10 @@ func enableWebUI(t *testing.T, a *testapp.App) {
 	a.Kubectl(t, framework.Admin, "create", "secret", "tls", "front", "-n", web.Namespace,
 		"--cert="+certificates+"/tls.crt", "--key="+certificates+"/tls.key")
 	startGateway(t, a, address, web, "protocol: HTTPS, tls: {certificateRefs: [{name: front}]}")
-	a.Kubectl(t, framework.Admin, "create", "clusterrolebinding", "qa-views-policies", "--clusterrole=policy-viewer", "--group=qa")
+	a.Kubectl(t, framework.Admin, "create", "clusterrolebinding", "qa-views-policies", "--clusterrole=countersign-policy-viewer", "--group=qa")
 }
 
-// trustIssuer adds the example of docs/identity.md to the configuration of the API server, which reads that file each minute.
+// trustIssuer adds the example of docs/security/authentication.md to the configuration of the API server, which reads that file each minute.
 func trustIssuer(t *testing.T, c *local.Cluster, issuer, caFile string) {
 	t.Helper()
 	var config, example struct {
@@ -72,7 +72,7 @@ func trustIssuer(t *testing.T, c *local.Cluster, issuer, caFile string) {
 	stored, err := os.ReadFile(c.AuthenticationConfiguration())
 	framework.Must(t, err)
 	framework.Must(t, json.Unmarshal(stored, &config))
-	framework.Must(t, yaml.Unmarshal([]byte(codeBlockWith(t, "docs/identity.md", "claims.sub")), &example))
+	framework.Must(t, yaml.Unmarshal([]byte(codeBlockWith(t, "docs/security/authentication.md", "claims.sub")), &example))
 	ca, err := os.ReadFile(caFile)
 	framework.Must(t, err)
 

@@ -147,7 +147,7 @@ func newAttestedApp(t *testing.T, cluster *framework.Cluster) *attestedApp {
 		}
 	}
 	a.App = cluster.NewApp(t, framework.AppOptions{Namespace: "shop", Policy: requireAttestations, WithoutService: true})
-	a.Grant(t, "release-approver", "product", "sre-oncall")
+	a.Grant(t, "countersign-release-approver", "product", "sre-oncall")
 
 	a.Kubectl(t, framework.Admin, "create", "serviceaccount", gitOpsUser, "-n", a.Namespace)
 	a.Kubectl(t, framework.Admin, "create", "rolebinding", gitOpsUser, "-n", a.Namespace,

@@ -31,7 +31,7 @@ func TestConfigFollowsItsColor(t *testing.T) {
 		Policy:   func(spec *v1alpha2.ApprovalPolicySpec) { spec.Rules[0].Groups = []string{"qa", "product"} },
 		Defaults: []framework.ReleaseOption{framework.WithReplicas(1), withSettings, framework.WithSpec("checks: {prePromotion: null}")},
 	})
-	app.Grant(t, "release-approver", "product")
+	app.Grant(t, "countersign-release-approver", "product")
 	pipeline := addPipelineUser(t, app)
 	promote := func(digest string) {
 		t.Helper()

@@ -96,7 +96,7 @@ func newHelmApp(t *testing.T, helm string) *helmApp {
 			spec.Rules = []v1alpha2.ApprovalRule{{Name: "team", RequiredApprovals: 1, Groups: []string{"qa", "security"}}}
 		},
 	})
-	app.Grant(t, "release-owner", "developers")
+	app.Grant(t, "countersign-release-owner", "developers")
 	chart := filepath.Join(t.TempDir(), app.Name)
 	app.Exec(t, framework.Command{Path: helm, Args: []string{"create", chart}})
 	return &helmApp{App: app, helm: helm, chart: chart}

@@ -78,10 +78,10 @@ func TestDeletedStepRunsAgain(t *testing.T) {
 
 	release := app.Await(t, "the step has completed or runs again", func(r *v1alpha2.Release) bool {
 		status := r.Status.PrePromotionJobs[0]
-		runsAgain := status.Job.Run == 2 && status.State == v1alpha2.StepRunning
+		runsAgain := status.Job.Run == 2 && status.State == v1alpha2.JobRunning
 		return status.CompletionTime != nil || runsAgain
 	})
-	if status := release.Status.PrePromotionJobs[0]; status.State != v1alpha2.StepRunning {
+	if status := release.Status.PrePromotionJobs[0]; status.State != v1alpha2.JobRunning {
 		t.Errorf("the step is %+v, want it to run again", status)
 	}
 	if approvals := release.Status.Approvals; approvals != "2/2" {

@@ -44,8 +44,8 @@ var sharedCluster = framework.Share(func(t framework.T) *simulated.Cluster {
 	policy.Spec.Namespaces = []string{"shop-*"}
 	policy.Spec.Rules = []v1alpha2.ApprovalRule{{Name: "one", RequiredApprovals: 1, Groups: []string{"qa", "security"}, CanVeto: true}}
 	cluster.Create(t, policy)
-	cluster.GrantEverywhere(t, "release-approver", "qa", "security")
-	cluster.GrantEverywhere(t, "release-owner", "developers") // to delete the Release and its Services
+	cluster.GrantEverywhere(t, "countersign-release-approver", "qa", "security")
+	cluster.GrantEverywhere(t, "countersign-release-owner", "developers") // to delete the Release and its Services
 	return cluster
 })
 

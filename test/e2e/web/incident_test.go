@@ -33,7 +33,7 @@ func newPlatform(t *testing.T, namespace, name string, replicas int, first, seco
 	s := newEmptyShop(t, namespace)
 	s.App = s.Cluster.App(t, namespace, name)
 	s.path = "/" + namespace + "/" + name
-	s.Grant(t, "release-approver", "sre-oncall")
+	s.Grant(t, "countersign-release-approver", "sre-oncall")
 	for i, version := range []string{first, second} {
 		pool := []string{"20", "0"}[i]
 		values := strings.NewReplacer("NAME", name, "REPLICAS", fmt.Sprint(replicas), "VERSION", version, `"POOL"`, `"`+pool+`"`)

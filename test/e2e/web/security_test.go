@@ -265,7 +265,7 @@ func TestSecurityPagesVerifyWhatTheyRead(t *testing.T) {
 	s.expectBobsVote(t, active)
 }
 
-// The person has nothing but a RoleBinding to release-approver.
+// The person has nothing but a RoleBinding to countersign-release-approver.
 func TestSecurityApproverOfOneNamespace(t *testing.T) {
 	s := newShop(t, "narrow")
 	active := s.AwaitCandidate(t)
@@ -289,7 +289,7 @@ func TestSecurityApproverOfOneNamespace(t *testing.T) {
 	a.send("POST", s.path, form).has("You approved this candidate")
 	s.Await(t, "the approval counts", hasOneApproval)
 	s.Kubectl(t, framework.Admin, "create", "clusterrolebinding", "narrow-policies",
-		"--clusterrole=policy-viewer", "--group=policy-readers")
+		"--clusterrole=countersign-policy-viewer", "--group=policy-readers")
 	editIDTokens(t, webUI(t).URL, func(c *identity.Claims) { c.Groups = []string{"reviewers", "policy-readers"} })
 	newAgent(t, webUI(t).URL).signIn("erin", s.path).has("Your approval is not needed", `!id="approve"`, `id="reject"`)
 }

@@ -37,7 +37,7 @@ func newEmptyShop(t testing.TB, namespace string) shop {
 		security.Groups = append(security.Groups, "reviewers")
 	}
 	app := webUI(t).NewApp(t, framework.AppOptions{Namespace: namespace, Policy: addReviewers, WithoutService: true})
-	app.Grant(t, "release-approver", "reviewers")
+	app.Grant(t, "countersign-release-approver", "reviewers")
 	return shop{App: app, path: "/" + app.Namespace + "/" + app.Name}
 }
 

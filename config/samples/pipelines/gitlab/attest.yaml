@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 
 # Save this file as .gitlab-ci.yml in platform/signer. Only the platform team may be a member of that
-# project, or of its groups. docs/pipelines.md lists the variables and settings.
+# project, or of its groups. docs/security/pipelines.md lists the variables and settings.
 spec:
   inputs: # A caller who could name a commit or a digest could hide an author.
     service:

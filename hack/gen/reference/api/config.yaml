@@ -1,7 +1,7 @@
 # Copyright The Countersign Authors.
 # SPDX-License-Identifier: Apache-2.0
 
-# Configuration of crd-ref-docs, which generates docs/api.md from api/v1alpha2.
+# Configuration of crd-ref-docs, which generates docs/reference/api.md from api/v1alpha2.
 processor:
   ignoreTypes:
   - List$

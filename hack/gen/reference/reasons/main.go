@@ -1,10 +1,10 @@
 // Copyright The Countersign Authors.
 // SPDX-License-Identifier: Apache-2.0
 
-// Command reasons generates docs/troubleshooting.md from the comments in
+// Command reasons generates docs/operations/troubleshooting.md from the comments in
 // api/v1alpha2/conditions.go. The page explains each reason of a condition.
 //
-//	hack/run gen/reference/reasons docs/troubleshooting.md
+//	hack/run gen/reference/reasons docs/operations/troubleshooting.md
 package main
 
 import (
@@ -132,13 +132,13 @@ kubectl events --for release/shop
 
 <!-- prepare
 kubectl() { case "$*" in *--watch*) ;; *) command kubectl --context admin "$@" || { echo "kubectl $*"; exit 1; } ;; esac; }
-commands=$(grep -oE '^.kubectl (get|describe) .*.$' docs/troubleshooting.md | cut -c2- | sed -e 's/.$//' -e 's/RELEASE-COLOR\|DEPLOYMENT/shop-blue/g' -e 's/RELEASE\|SERVICE/shop/g' -e 's/NAMESPACE/trouble/g' | sort -u)
+commands=$(grep -oE '^.kubectl (get|describe) .*.$' docs/operations/troubleshooting.md | cut -c2- | sed -e 's/.$//' -e 's/RELEASE-COLOR\|DEPLOYMENT/shop-blue/g' -e 's/RELEASE\|SERVICE/shop/g' -e 's/NAMESPACE/trouble/g' | sort -u)
 test "$(wc -l <<<"$commands")" -gt 15 && (eval "$commands")
 unset -f kubectl
 -->
 
-With the [plugin](plugin.md), ` + "`kubectl countersign status`" + ` shows the same in one view.
-If a check fails, see [how to fix it](checks.md#fix-a-check-that-does-not-pass).
+With the [plugin](../reference/plugin.md), ` + "`kubectl countersign status`" + ` shows the same in one view.
+If a check fails, see [how to fix it](../user-guide/checks.md#fix-a-check-that-does-not-pass).
 
 If the status never changes, run ` + "`kubectl get deployment countersign-operator -n countersign-system`" + `.
 You may have to [restore the operator](recovery.md#restore-the-operator).

@@ -124,8 +124,8 @@ const (
 
 var (
 	Noon         = time.Date(2026, 11, 24, 12, 0, 0, 0, time.UTC)
-	Settings     = v1alpha2.ConfigCopy{Kind: v1alpha2.ConfigMap, Name: "settings", Copy: "settings-1", Hash: "c1"}
-	SettingsOnly = []v1alpha2.ConfigCopy{Settings}
+	Settings     = v1alpha2.ConfigSnapshot{Kind: v1alpha2.ConfigMap, Name: "settings", Copy: "settings-1", Hash: "c1"}
+	SettingsOnly = []v1alpha2.ConfigSnapshot{Settings}
 	PinnedImage  = "app@sha256:" + strings.Repeat("a", 64)
 )
 

@@ -52,7 +52,7 @@ func New(t framework.T, c *framework.Cluster, namespace string) *App {
 		}),
 	}
 	app := c.NewApp(t, framework.AppOptions{Namespace: namespace, WithoutService: true, Defaults: defaults})
-	app.Grant(t, "release-approver", "sre-oncall")
+	app.Grant(t, "countersign-release-approver", "sre-oncall")
 	return Wrap(app)
 }
 

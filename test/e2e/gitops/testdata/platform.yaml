@@ -41,7 +41,7 @@ items:
 - apiVersion: rbac.authorization.k8s.io/v1
   kind: ClusterRoleBinding
   metadata: {name: approvers}
-  roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: release-approver}
+  roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: countersign-release-approver}
   subjects:
   - {apiGroup: rbac.authorization.k8s.io, kind: Group, name: qa}
   - {apiGroup: rbac.authorization.k8s.io, kind: Group, name: security}

@@ -55,7 +55,7 @@ type platform struct {
 	machine []string
 }
 
-// newPlatform follows docs/pipelines.md for a host, which is github or gitlab. claims are those of an honest signing job.
+// newPlatform follows docs/security/pipelines.md for a host, which is github or gitlab. claims are those of an honest signing job.
 func newPlatform(t *testing.T, host string, claims map[string]any) *platform {
 	p := &platform{dir: t.TempDir()}
 	conda := installTools(t)
@@ -140,7 +140,7 @@ func (p *platform) newToken(scopes ...string) string {
 	return token.Sha1
 }
 
-// publicKey runs the command from docs/pipelines.md.
+// publicKey runs the command from docs/security/pipelines.md.
 func (p *platform) publicKey(t *testing.T, name string) string {
 	env := append(p.vaultAdmin(), "TRANSIT_SECRET_ENGINE_PATH=signer-keys")
 	key, err := run("", env, "cosign", "public-key", "--key", "hashivault://"+name)

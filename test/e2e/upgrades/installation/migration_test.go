@@ -15,7 +15,7 @@ import (
 	"github.com/countersign/countersign/test/framework"
 )
 
-const migrationPage = "docs/migration.md"
+const migrationPage = "docs/operations/migration.md"
 
 // TestMigration tries helm upgrade over version 0.3.0, and then runs the commands of the page that the error names.
 func TestMigration(t *testing.T) {

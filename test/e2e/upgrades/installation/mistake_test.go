@@ -57,7 +57,7 @@ func TestKubectlApplyOverOldVersion(t *testing.T) {
 	expectNoErrors(t, loads)
 }
 
-// writeKustomization returns a directory with the kustomization of docs/install.md.
+// writeKustomization returns a directory with the kustomization of docs/getting-started/installation.md.
 func writeKustomization(t *testing.T, source, imageTag string) string {
 	dir := t.TempDir()
 	base, err := filepath.Rel(dir, filepath.Join(source, "config", "default"))
