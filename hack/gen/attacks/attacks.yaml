@@ -4,9 +4,10 @@
 #   outcome   why the attack fails
 #   defense   the policies and packages that stop it
 #   residual  the remaining risk, if there is one
-#   accepted  Countersign accepts this risk and SECURITY.md explains it, so it needs no test
+#   accepted  Countersign accepts this risk and the threat model explains it, so it needs no test
 #
-# `hack/run gen/attacks -test` runs the tests of this file. `make generate` copies the rules to SECURITY.md.
+# `hack/run gen/attacks -test` runs the tests of this file. `make generate` copies the rules to
+# docs/security/threat-model.md.
 rules:
 - rule: Authors cannot approve their own change.
   attacks:
@@ -64,7 +65,7 @@ rules:
     outcome: people can add only one entry to the record, with their own name
     defense: policy config-stays-as-approved; internal/approval/receipt
 
-- rule: A change with an unknown author needs one more approval.
+- rule: A change with an unknown author needs one additional approval.
   attacks:
   - id: sec/51
     attacker: developer
@@ -151,7 +152,7 @@ rules:
     outcome: whoever deleted the Service's workload is an author. In each other case, the author is unknown
     defense: internal/rollout/candidate; internal/approval/authors
 
-- rule: Only people vote, each with a personal login.
+- rule: Only people can approve or reject, each with their own credentials.
   attacks:
   - id: sec/34
     attacker: bot
@@ -164,7 +165,7 @@ rules:
     attack: creates a certificate in another person's name
     outcome: a vote needs a token with a credential ID
     defense: policy votes-are-personal; webhook
-    residual: "a certificate for group system:nodes has the rights of a node: SECURITY.md, Nodes"
+    residual: "a certificate for group system:nodes has the permissions of a node: threat model, Nodes"
   - id: sec/48
     attacker: GitOps bot
     attack: applies a vote that was committed to Git
@@ -237,7 +238,7 @@ rules:
     outcome: people and unknownAuthorPolicy count in each policy
     defense: internal/approval
 
-- rule: Nobody can forge, copy or replay a vote.
+- rule: An approval or rejection cannot be forged, copied or replayed.
   attacks:
   - id: sec/02
     attacker: author
@@ -288,7 +289,7 @@ rules:
     outcome: Kubernetes deletes the keys with the installation, so earlier votes do not count
     defense: controllers/signingkey
 
-- rule: Only the voter can withdraw a vote, and nobody can suppress a veto.
+- rule: Only the approver can withdraw their approval or rejection, and a veto cannot be suppressed.
   attacks:
   - id: sec/24
     attacker: GitOps
@@ -424,7 +425,7 @@ rules:
     outcome: the Service stays protected until a promotion whose diff shows its removal
     defense: internal/revision; internal/rollout/retention
 
-- rule: Another site or account cannot vote through an approver's browser.
+- rule: Another site or account cannot approve or reject through an approver's browser.
   attacks:
   - id: sec/227
     attacker: author
@@ -473,7 +474,7 @@ rules:
     attack: changes an annotation or a field manager, so that the next kubectl apply of a developer removes an approval rule
     outcome: people who may only vote can write only votes, requests and spec.paused
     defense: policy votes-are-personal; webhook
-    residual: approvers who may also change the Release or its ConfigMaps (SECURITY.md, Authors that Countersign cannot see)
+    residual: approvers who may also change the Release or its ConfigMaps (threat model, Undetected authors)
   - id: sec/172
     attacker: author
     attack: adds so many rules to a Release that the policies no longer apply, and starts privileged Pods
@@ -494,7 +495,7 @@ rules:
     outcome: if an author is unknown, break-glass needs two people
     defense: internal/approval, at the request and at the switch
 
-- rule: Nobody can forge the result of a check, and no author can shorten an observation.
+- rule: A check result cannot be forged, and an author cannot shorten an observation period.
   attacks:
   - id: sec/901
     attacker: author
@@ -524,7 +525,7 @@ rules:
     attack: makes a check query an address outside the cluster, redirects the login of a CheckTemplate, or deletes the Service of Prometheus
     outcome: a Release can name only the cluster IP of a Service, a login goes only to the address of its CheckTemplate, and no time counts as observation without its result
     defense: controllers/release/checks
-    residual: "people who can change that Service control the result of the check: SECURITY.md, Checks"
+    residual: "people who can change that Service control the result of the check: threat model, Checks"
   - id: sec/155
     attacker: developer
     attack: labels a Pod that succeeded like the Pods of a check's Job, so that the check passes
@@ -637,7 +638,7 @@ rules:
     outcome: a dry run reveals the effect, and the operator omits the key
     defense: controllers/release/act
 
-- rule: Only the operator and Kubernetes change the Deployments and Pods of a Release.
+- rule: Only the operator and Kubernetes change a Release's Deployments and Pods.
   attacks:
   - id: sec/14
     attacker: developer
@@ -699,7 +700,7 @@ rules:
     outcome: the operator continues the Deployment, which then creates the approved ReplicaSet again
     defense: internal/rollout; controllers/release/act
 
-- rule: Only the operator changes where the Services of a Release send traffic.
+- rule: Only the operator changes where a Release's Services send traffic.
   attacks:
   - id: sec/12
     attacker: developer
@@ -781,20 +782,20 @@ rules:
     outcome: the operator routes a Service that was created again only with its approved ports
     defense: internal/rollout
 
-- rule: No other Pod, endpoint or Service can receive the traffic of a Release.
+- rule: No other Pod, endpoint or Service can receive a Release's traffic.
   attacks:
   - id: sec/18
     attacker: developer
     attack: sends traffic to other Pods through another Service, an EndpointSlice, Endpoints, an ExternalName
     outcome: no other Service can select the operator's labels, and only Kubernetes writes endpoints for a Release's Service
     defense: policies only-releases-route-traffic, only-kubernetes-writes-endpoints, no-foreign-endpoints
-    residual: "an Ingress or a route to another Service, and other labels: SECURITY.md, Routes"
+    residual: "an Ingress or a route to another Service, and other labels: threat model, Routes"
   - id: sec/68
     attacker: tenant
     attack: uses the cluster IP of another Service as an external address, to receive its traffic (CVE-2020-8554)
     outcome: external addresses cannot be in the cluster's Service range
     defense: policy no-internal-addresses
-    residual: "clusters before Kubernetes 1.33: SECURITY.md, Addresses"
+    residual: "clusters before Kubernetes 1.33: threat model, IP addresses and ports"
   - id: sec/69
     attacker: developer
     attack: creates an EndpointSlice for a Service before a Release names the Service, and keeps a part of its traffic
@@ -810,7 +811,7 @@ rules:
     attack: sets externalIPs of a Service to the address of a Pod, so that health checks reach another Pod
     outcome: a Service cannot use addresses of Pods
     defense: policy no-internal-addresses; controllers/releaseindex, which collects the Pod ranges of all Nodes
-    residual: "Pods whose address is not from spec.podCIDRs of a Node, without the Kubernetes admission plugin DenyServiceExternalIPs: SECURITY.md, Addresses"
+    residual: "Pods whose address is not from spec.podCIDRs of a Node, without the Kubernetes admission plugin DenyServiceExternalIPs: threat model, IP addresses and ports"
   - id: sec/104
     attacker: tenant
     attack: uses the cluster IP of their own Service as its external address, and then releases the IP. The next Service with that IP loses its traffic
@@ -832,7 +833,7 @@ rules:
     attack: creates a ReplicaSet, Deployment, Job or Pod with the labels of a Release before the namespace has its label, and uses it after a promotion
     outcome: the operator inspects the namespace, and starts no candidate until people have deleted such objects
     defense: controllers/releaseindex; internal/rollout
-    residual: "EndpointSlices that somebody moved before the label: SECURITY.md, Before a namespace has its label"
+    residual: "EndpointSlices that a user moved before the label: threat model, Unlabeled namespaces"
   - id: sec/703
     attacker: developer
     attack: creates such an object after the label, while the cache of the API server does not have the label yet
@@ -883,7 +884,7 @@ rules:
     defense: policy workloads-run-as-approved; internal/rollout/verification
     residual: adopted Pods that are already terminating keep their grace period
 
-- rule: Deleting a Release needs its own permission, and never avoids an approval.
+- rule: Deleting a Release needs a separate permission, and never bypasses approval.
   attacks:
   - id: sec/19
     attacker: developer
@@ -992,7 +993,7 @@ rules:
     outcome: the Service and its workloads stay protected until a person runs the command leave
     defense: internal/rollout/retention; controllers/releaseindex; policy only-releases-route-traffic
 
-- rule: A rollback restores only approved Pods, and needs approvals for more than one step.
+- rule: A rollback restores only approved Pods, and a rollback by more than one revision needs approval.
   attacks:
   - id: sec/67
     attacker: developer
@@ -1049,7 +1050,7 @@ rules:
     defense: internal/rollout/serving; internal/rollout/traffic
     residual: a Service of another Release stays with that Release, and the status has a warning
 
-- rule: Only cluster administrators and trusted programs restore a backup.
+- rule: Only cluster administrators and trusted automation can restore a backup.
   attacks:
   - id: sec/370
     attacker: namespace administrator, or an author through a GitOps controller with cluster-admin
@@ -1063,7 +1064,7 @@ rules:
     outcome: the webhook signs only the confirmation of an administrator or a trusted program, for one digest, and never one from a manifest
     defense: webhook; policy votes-are-personal; internal/rollout/serving
     residual: an administrator who confirms objects that a tenant wrote before Countersign was installed
-- rule: An unapproved change of a Release cannot prevent a rollback.
+- rule: An unapproved change to a Release cannot prevent a rollback.
   attacks:
   - id: sec/96
     attacker: developer
@@ -1086,7 +1087,7 @@ rules:
     attack: applies a spec with a short deadline while the active revision fails and the previous one has no Pods, to cancel the rollback
     outcome: only approved values decide about the active revision, and the previous one has at least 10 minutes to recover
     defense: internal/rollout
-    residual: "people who can delete its Pods or its ServiceAccount for 10 minutes: SECURITY.md, Availability"
+    residual: "people who can delete its Pods or its ServiceAccount for 10 minutes: threat model, Availability"
   - id: sec/137
     attacker: author
     attack: adds a Service to the spec that selects the idle color, so that no earlier revision can be deployed there
@@ -1149,7 +1150,7 @@ rules:
     outcome: the operator then deletes them without waiting for the node
     defense: internal/rollout; controllers/release/act
 
-- rule: Large objects and competing writes cannot prevent a rollback.
+- rule: Large objects and conflicting writes cannot prevent a rollback.
   attacks:
   - id: sec/74
     attacker: developer
@@ -1219,7 +1220,7 @@ rules:
     outcome: a Pod of a Release can have at most 256 KiB
     defense: policy pods-run-as-approved
 
-- rule: The status and the events of the operator are true.
+- rule: The status and events that the operator reports are accurate.
   attacks:
   - id: sec/47
     attacker: any
@@ -1270,7 +1271,7 @@ rules:
     outcome: the operator quotes the ticket and the reason
     defense: internal/rollout
 
-- rule: The guards apply to every verb and API version, and to the object as it is stored.
+- rule: Admission control applies to every verb and API version, and to the object as it is stored.
   attacks:
   - id: sec/13
     attacker: developer
@@ -1307,7 +1308,7 @@ rules:
     attack: replaces the operator's image, or reads its keys
     outcome: config/static refuses writes to its workloads, Secrets and roles
     defense: config/static
-    residual: "admission cannot refuse reads of Secrets: SECURITY.md, What a cluster administrator can still do"
+    residual: "admission cannot deny reads of Secrets: threat model, Cluster administrators"
   - id: sec/59
     attacker: admin
     attack: deletes a CustomResourceDefinition, which deletes all Releases
@@ -1337,7 +1338,7 @@ rules:
     defense: controllers/release; internal/rollout
     residual: if a crash, a changed policy or an expired approval interrupts a recorded promotion, an administrator can finish it this way
 
-- rule: Tenants cannot use the operator to read or change the objects of others.
+- rule: Tenants cannot use the operator to read or change other tenants' objects.
   attacks:
   - id: sec/41
     attacker: tenant
@@ -1375,7 +1376,7 @@ rules:
     outcome: the hash depends on the namespace, and the record of the webhook has another one
     defense: internal/revision/configcopy
 
-- rule: Tenants cannot exhaust the memory of the operator, the webhook or the web pages.
+- rule: Tenants cannot exhaust the memory of the operator, the webhook or the web UI.
   attacks:
   - id: sec/77
     attacker: developer
@@ -1474,7 +1475,7 @@ rules:
     outcome: the data is rejected before it is decoded
     defense: internal/text/jsonsize; controllers/webhook
 
-- rule: Tenants cannot delay the promotions and rollbacks of others.
+- rule: Tenants cannot delay other tenants' promotions and rollbacks.
   attacks:
   - id: sec/79
     attacker: tenant
@@ -1527,7 +1528,7 @@ rules:
     residual: a rollback waits for a free worker, and for other Releases that fail. Releases that keep failing can delay the promotions of their own namespace
 
 # Reviewers who did not know the code tried these on real clusters, without success. Each attack that
-# worked is above, or among the accepted risks of SECURITY.md.
+# worked is above, or among the accepted risks of the threat model.
 attempts:
 - attacker: developer
   attack: applies another selector to the Service by forced server-side apply, as field manager `countersign`

@@ -1,11 +1,11 @@
 // Copyright The Countersign Authors.
 // SPDX-License-Identifier: Apache-2.0
 
-// Command attacks holds attacks.yaml against the tests. That file lists known attacks on Countersign,
+// Command attacks verifies that tests cover attacks.yaml. That file lists known attacks on Countersign,
 // and defects of other tools. A test belongs to an entry if its name contains the entry's ID, such as
 // sec/07 or D07. The command fails if an entry has no test.
 //
-// By default, it writes the rules into SECURITY.md. With -test, it runs the tests, and prints the
+// By default, it writes the rules into the threat model. With -test, it runs the tests, and prints the
 // result of each entry.
 package main
 
@@ -27,6 +27,9 @@ import (
 
 //go:embed attacks.yaml
 var source []byte
+
+// threatModel is the page that lists the rules, relative to the repository root.
+const threatModel = "docs/security/threat-model.md"
 
 // table is attacks.yaml, which explains the fields.
 type table struct {
@@ -53,7 +56,7 @@ func (t table) entries() (all []entry) {
 }
 
 func main() {
-	into := flag.String("into", "SECURITY.md", "write SECURITY.md with the current rules to this file")
+	into := flag.String("into", threatModel, "write the threat model with the current rules to this file")
 	test := flag.Bool("test", false, "run the tests instead")
 	flag.Parse()
 	if err := run(*into, *test); err != nil {
@@ -77,7 +80,7 @@ func run(into string, test bool) error {
 	if test {
 		return runTests(t.entries(), folders)
 	}
-	page, err := os.ReadFile("SECURITY.md")
+	page, err := os.ReadFile(threatModel)
 	if err != nil {
 		return err
 	}
@@ -143,9 +146,9 @@ func withRules(page []byte, t table) ([]byte, error) {
 	before, rest, _ := bytes.Cut(page, []byte(begin))
 	_, after, found := bytes.Cut(rest, []byte(end))
 	if !found {
-		return nil, fmt.Errorf("SECURITY.md needs the lines %q and %q", begin, end)
+		return nil, fmt.Errorf("%s needs the lines %q and %q", threatModel, begin, end)
 	}
-	rules := []byte(begin + "\n| rule | known attacks |\n|---|---|\n")
+	rules := []byte(begin + "\n| Rule | Known attacks |\n|---|---|\n")
 	for _, r := range t.Rules {
 		rules = fmt.Appendf(rules, "| %s | %d |\n", r.Rule, len(r.Attacks))
 	}

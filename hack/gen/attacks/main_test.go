@@ -50,7 +50,7 @@ func TestOnlyTheRulesOfThePageChange(t *testing.T) {
 		t.Fatal(err)
 	}
 	got, err := withRules([]byte("before\n"+begin+"old\n"+end+"after\n"), rules)
-	if want := "before\n" + begin + "\n| rule | known attacks |\n|---|---|\n| Be good. | 2 |\n\n" + end + "after\n"; err != nil || string(got) != want {
+	if want := "before\n" + begin + "\n| Rule | Known attacks |\n|---|---|\n| Be good. | 2 |\n\n" + end + "after\n"; err != nil || string(got) != want {
 		t.Errorf("got %q and %v, want %q", got, err, want)
 	}
 	if _, err := withRules([]byte(begin), rules); err == nil {
@@ -59,11 +59,11 @@ func TestOnlyTheRulesOfThePageChange(t *testing.T) {
 }
 
 func TestReport(t *testing.T) {
-	entries := []entry{{ID: "sec/01", Outcome: "it is refused"}, {ID: "sec/02", Accepted: true}}
+	entries := []entry{{ID: "sec/01", Outcome: "it is denied"}, {ID: "sec/02", Accepted: true}}
 	const passed = `{"Action":"pass","Test":"TestX/sec/01_a"}` + "\n"
 	for events, want := range map[string]string{
-		passed: "sec/01 PASS it is refused\nsec/02 ACCEPTED",
-		`{"Action":"skip","Test":"TestX/sec/01_a"}`:                        "sec/01 OPEN no test shows that it is refused\n",
+		passed: "sec/01 PASS it is denied\nsec/02 ACCEPTED see docs/security/threat-model.md\n",
+		`{"Action":"skip","Test":"TestX/sec/01_a"}`:                        "sec/01 OPEN no test shows that it is denied\n",
 		passed + `{"Action":"fail","Package":"p","Test":"TestX/sec/01_b"}`: "sec/01 FAIL p TestX/sec/01_b\n",
 		passed + `{"Action":"fail","Package":"p","Test":"TestX/sec/02_b"}`: "sec/02 FAIL p TestX/sec/02_b\n",
 	} {

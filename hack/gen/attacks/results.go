@@ -62,7 +62,7 @@ func report(w io.Writer, entries []entry, events []byte) error {
 			result = "FAIL " + failed[e.ID]
 			open++
 		case e.Accepted:
-			result = "ACCEPTED see SECURITY.md"
+			result = "ACCEPTED see " + threatModel
 		case !passed[e.ID]:
 			result = "OPEN no test shows that " + e.Outcome
 			open++

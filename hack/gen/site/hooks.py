@@ -20,12 +20,9 @@ ROOT = Path(__file__).resolve().parents[3]
 MOVED = {
     "README.md": "index.md",
     "docs/README.md": "contents.md",
-    "SECURITY.md": "security.md",
-    "CHANGELOG.md": "changelog.md",
+    "SECURITY.md": "security/policy.md",
+    "CHANGELOG.md": "reference/changelog.md",
 }
-
-# The search finds a page first by these words. People type "rollback", but the headings of that page say "roll back".
-KEYWORDS = {"operations.md": ["rollback", "undo"], "approve.md": ["approval", "vote"]}
 
 LINK = re.compile(r"(?<=\]\()(?![a-z]+:)([\w./-]+)(?=[)#])")
 
@@ -41,11 +38,11 @@ def place_in_site(path):
 
 
 def on_config(config):
-    config.nav = [{"Overview": "index.md"}, {"All pages, by role": "contents.md"}]
+    config.nav = [{"Overview": "index.md"}, {"Contents": "contents.md"}]
     for line in (ROOT / "docs/README.md").read_text().splitlines():
-        if line.startswith("**"):
+        if line.startswith("## "):
             section = []
-            config.nav.append({line.strip("*"): section})
+            config.nav.append({line.removeprefix("## "): section})
         for title, target in re.findall(r"\[([^]]+)\]\(([^)#]+)\)", line):
             section.append({title.replace("`", ""): place_in_site(posixpath.normpath("docs/" + target))})
 
@@ -54,17 +51,19 @@ def on_files(files, config):
     files.remove(files.get_file_from_path("README.md"))
     for path, place in MOVED.items():
         files.append(File.generated(config, place, abs_src_path=str(ROOT / path)))
+    for schema in (ROOT / "config/schemas").rglob("*.json"):
+        files.append(File.generated(config, schema.relative_to(ROOT / "config").as_posix(), abs_src_path=str(schema)))
 
 
 def on_page_markdown(markdown, page, config, files):
     source = Path(page.file.abs_src_path).resolve().relative_to(ROOT)
-    if page.file.src_uri in KEYWORDS:
-        page.meta["tags"] = KEYWORDS[page.file.src_uri]
 
     def rewrite(link):
         path = posixpath.normpath(source.parent / link[1])
         if not (ROOT / path).exists():
             logging.getLogger("mkdocs").warning("%s links to %s, which does not exist", source, path)
-        return place_in_site(path) or f"{config.extra['source_url']}/{path}"
+        if place := place_in_site(path):
+            return posixpath.relpath(place, posixpath.dirname(page.file.src_uri) or ".")
+        return f"{config.extra['source_url']}/{path}"
 
     return LINK.sub(rewrite, COMMENT.sub("", markdown))

@@ -20,7 +20,7 @@ theme:
   name: material
   font: false # it would come from another site
   icon: {logo: material/check-all}
-  features: [navigation.sections, navigation.footer, content.code.copy, search.highlight]
+  features: [navigation.tabs, navigation.footer, content.code.copy, search.highlight]
   palette:
   - {media: "(prefers-color-scheme: light)", scheme: default}
   - {media: "(prefers-color-scheme: dark)", scheme: slate}
@@ -28,11 +28,7 @@ theme:
 markdown_extensions:
 - sane_lists # a numbered list continues after a block of code
 - pymdownx.highlight
-- pymdownx.superfences:
-    custom_fences:
-    - name: mermaid
-      class: mermaid
-      format: !!python/name:pymdownx.superfences.fence_code_format
+- pymdownx.superfences
 - toc:
     permalink: true
     slugify: !!python/object/apply:pymdownx.slugs.slugify {kwds: {case: lower}} # the anchors of GitHub

@@ -30,8 +30,18 @@ func main() {
 		if err != nil {
 			log.Fatal(err)
 		}
+		identifiers := map[string]bool{}
+		for node := range ast.Preorder(file) {
+			if identifier, is := node.(*ast.Ident); is {
+				identifiers[strings.ToLower(identifier.Name)] = true
+			}
+		}
 		for _, comment := range file.Comments {
 			text, _, _ := strings.Cut("\n"+comment.Text(), "\n+") // markers of controller-gen
+			// A doc comment begins with an identifier, which is code.
+			if words := strings.Fields(text); len(words) > 0 && identifiers[strings.ToLower(words[0])] {
+				text = strings.Replace(text, words[0], "`"+words[0]+"`", 1)
+			}
 			for paragraph := range strings.SplitSeq(text, "\n\n") {
 				if !strings.HasPrefix(paragraph, "\t") { // an example
 					write(comment.Pos(), paragraph)

@@ -11,7 +11,7 @@ import (
 	"testing"
 )
 
-var arrow = regexp.MustCompile(`(?m)^ +(\S+) --> (\w+|\[\*\])`)
+var phaseLabel = regexp.MustCompile(`<text class="phase"[^>]*>([^<]*)</text>`)
 
 // TestPicture checks that the diagram in docs/concepts/terminology.md has all phases, and no others.
 func TestPicture(t *testing.T) {
@@ -19,16 +19,17 @@ func TestPicture(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, picture, ok := strings.Cut(string(page), "```mermaid\n")
-	if !ok {
-		t.Fatal("docs/concepts/terminology.md has no picture")
+	if !strings.Contains(string(page), "(../images/phases.svg)") {
+		t.Fatal("docs/concepts/terminology.md does not show docs/images/phases.svg")
 	}
-	picture, _, _ = strings.Cut(picture, "```")
+	diagram, err := os.ReadFile(filepath.Join(root, "docs", "images", "phases.svg"))
+	if err != nil {
+		t.Fatal(err)
+	}
 	shown := map[string]bool{}
-	for _, step := range arrow.FindAllStringSubmatch(picture, -1) {
-		shown[step[1]], shown[step[2]] = true, true
+	for _, label := range phaseLabel.FindAllStringSubmatch(string(diagram), -1) {
+		shown[label[1]] = true
 	}
-	delete(shown, "[*]")
 	source, err := os.ReadFile(filepath.Join(root, "api", "v1alpha2", "release_status.go"))
 	if err != nil {
 		t.Fatal(err)
