@@ -1,7 +1,7 @@
 # Copyright The Countersign Authors.
 # SPDX-License-Identifier: Apache-2.0
 
-IMG            ?= countersign.local/operator:v1
+IMG            ?= countersign.local/operator:v0.4.0
 CONTAINER_TOOL ?= docker
 SEEDS          ?= 2000
 N              ?= 300
@@ -39,8 +39,9 @@ try: ## Install Countersign, two users and a sample into your kind, k3d or minik
 
 ##@ Development
 
-manifests: ## Generate the CRDs, the Helm chart and the Argo CD configuration.
+manifests: ## Generate the CRDs, their JSON schemas, the Helm chart and the Argo CD configuration.
 	hack/gen/crd/generate.sh config/crd/bases
+	hack/run gen/schemas config/schemas
 	go -C hack/gen/chart run .
 	hack/run gen/argocd
 
@@ -103,7 +104,7 @@ site: ## Build the docs into dist/site with MkDocs Material, and fail if a link 
 	@hack/run cluster install mkdocs
 	PATH="$$PATH:$(CURDIR)/bin/mkdocs/bin" PYTHONDONTWRITEBYTECODE=1 NO_MKDOCS_2_WARNING=1 mkdocs build --config-file hack/gen/site/mkdocs.yml
 
-publish: ## Publish image, chart, plugin and signatures: VERSION=v0.3.0 REGISTRY=… ADDRESS=… COSIGN_KEY=…
+publish: ## Publish image, chart, plugin and signatures: VERSION=v0.4.0 REGISTRY=… ADDRESS=… COSIGN_KEY=…
 	@hack/release/publish.sh
 
 ##@ Deployment (to the current kubectl context)

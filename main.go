@@ -7,7 +7,7 @@
 //   - The admission webhook signs who changed a Release, and who voted.
 //
 // A normal installation runs them as two Deployments with separate ServiceAccounts, so the webhook does not have
-// the rights of the operator. The flags --controller and --webhook select what a process runs. The argument
+// the permissions of the operator. The flags --controller and --webhook select what a process runs. The argument
 // version prints the version.
 package main
 

@@ -18,7 +18,7 @@ vale() { CGO_ENABLED=1 go -C hack/tools/prose tool vale --config=.vale.ini --out
 
 prose_of_docs() {
   vale ../../../{README,SECURITY,ARCHITECTURE,CONTRIBUTING,CHANGELOG}.md ../../../{docs,test/README.md} ||
-    { echo 'these sentences are hard to read; see CONTRIBUTING.md, "Write plain English"'; exit 1; }
+    { echo 'these sentences are hard to read; see CONTRIBUTING.md, "Writing style"'; exit 1; }
 }
 
 prose_of_go() {
@@ -97,12 +97,15 @@ part macos hack/tools/macos hack/cluster go.mod $(git grep -lE '"syscall"|x/sys/
 part api api config/crd docs/reference/api.md hack/gen/crd hack/gen/reference/api hack/boilerplate.go.txt go.mod hack/go.mod
 part chart hack/gen/chart charts config docs/reference/helm-values.md
 
-hack/run gen/attacks -into "$aside/SECURITY.md"
-same SECURITY.md "$aside/SECURITY.md"
+hack/run gen/attacks -into "$aside/threat-model.md"
+same docs/security/threat-model.md "$aside/threat-model.md"
+
+hack/run gen/schemas "$aside/schemas"
+same config/schemas "$aside/schemas"
 
 cp docs/operations/monitoring.md "$aside"
-hack/run gen/reference "$aside/observability.md"
+hack/run gen/reference "$aside/monitoring.md"
 hack/run gen/reference/reasons "$aside/troubleshooting.md"
-for page in observability troubleshooting; do
-  same "docs/$page.md" "$aside/$page.md"
+for page in monitoring troubleshooting; do
+  same "docs/operations/$page.md" "$aside/$page.md"
 done

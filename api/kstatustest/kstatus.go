@@ -1,8 +1,8 @@
 // Copyright The Countersign Authors.
 // SPDX-License-Identifier: Apache-2.0
 
-// Package kstatustest has the rules for conditions that tools such as Flux rely on. Tests check every
-// status of the operator against them. The rules follow Flux's own checker,
+// Package kstatustest implements the kstatus rules for conditions, which Flux and Helm rely on. Tests
+// check every status of the operator against them. The rules follow Flux's own checker,
 // github.com/fluxcd/pkg/runtime/conditions/check.
 package kstatustest
 

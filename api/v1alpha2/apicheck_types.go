@@ -12,11 +12,11 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
-// HeadersLabel with the value true allows a CheckTemplate to send the entries of a Secret as headers. Otherwise the owner of a
-// CheckTemplate could send away any Secret of the operator's namespace, such as its signing key.
+// HeadersLabel with the value true allows a CheckTemplate to send the keys of a Secret as headers. Otherwise the owner of a
+// CheckTemplate could exfiltrate any Secret in the operator's namespace, such as its signing key.
 const HeadersLabel = "countersign.dev/check-headers"
 
-// TryAnnotation on a CheckTemplate asks the operator to send its request once. The value is NAMESPACE/RELEASE/ID, with any
+// TryAnnotation on a CheckTemplate makes the operator send its request once. The value is NAMESPACE/RELEASE/ID, with any
 // ID. The operator writes the result to status.trial, and removes it when the annotation is gone.
 const TryAnnotation = "countersign.dev/try"
 
@@ -26,11 +26,11 @@ const (
 	QueryRelease = "${release}"
 	// QueryDeployment stands for the Deployment of the tested color, such as shop-blue.
 	QueryDeployment = "${deployment}"
-	// QueryDigest stands for the digest that people vote on.
+	// QueryDigest stands for the digest that approvers approve.
 	QueryDigest = "${digest}"
-	// QueryStart stands for the time of the switch, or before the switch for the start of the candidate, in seconds since 1970.
+	// QueryStart stands for the time of the switch, or before the switch for the start of the candidate, in Unix seconds.
 	QueryStart = "${start}"
-	// QueryNow stands for the time of the request, in seconds since 1970.
+	// QueryNow stands for the time of the request, in Unix seconds.
 	QueryNow = "${now}"
 	// QueryImage stands for each image of the revision, as NAME@sha256:... The operator sends one request for each.
 	QueryImage = "${image}"
@@ -38,26 +38,26 @@ const (
 	QueryTicket = "${ticket}"
 )
 
-// Defaults of a CheckTemplate with api. Vendors limit their requests, and answer more slowly than a Pod.
+// Defaults of a CheckTemplate with api. Vendor APIs are rate-limited, and respond more slowly than a Pod.
 const (
 	DefaultAPIPeriodSeconds  = 30
 	DefaultAPITimeoutSeconds = 10
 )
 
-// APICheck asks any HTTP API, and judges its JSON answer. The path of url and the values of query, httpHeaders and
-// body can have the placeholders ${namespace}, ${release}, ${deployment}, ${pods}, ${digest}, ${start}, ${now}, ${image} and ${ticket}.
-// +kubebuilder:validation:XValidation:rule="self.url.matches('^https?://[a-z0-9]([-.a-z0-9]*[a-z0-9])?(:[1-9][0-9]{0,4})?(/[-._~a-zA-Z0-9/%:@,=+${}]*)?$')",message="url must be https://<host>/<path>, with placeholders only in the path: put parameters into query, and a login into headersFrom"
+// APICheck queries an HTTP API, and evaluates its JSON response. The path of url and the values of query, httpHeaders and body can have
+// the placeholders ${namespace}, ${release}, ${deployment}, ${pods}, ${digest}, ${start}, ${now}, ${image} and ${ticket}.
+// +kubebuilder:validation:XValidation:rule="self.url.matches('^https?://[a-z0-9]([-.a-z0-9]*[a-z0-9])?(:[1-9][0-9]{0,4})?(/[-._~a-zA-Z0-9/%:@,=+${}]*)?$')",message="url must be https://<host>/<path>, with placeholders only in the path: put parameters into query, and credentials into headersFrom"
 // +kubebuilder:validation:XValidation:rule="self.url.matches('^https?://[a-z0-9]([-a-z0-9]*[a-z0-9])?[.][a-z0-9]([-a-z0-9]*[a-z0-9])?[.]svc([.:/].*)?$') || self.url.startsWith('https:') && !(has(self.tls) && has(self.tls.insecureSkipVerify) && self.tls.insecureSkipVerify)",message="a url outside the cluster needs a verified certificate: use https without insecureSkipVerify, or http://<service>.<namespace>.svc:<port>"
 // +kubebuilder:validation:XValidation:rule="self.url.startsWith('https:') || !has(self.tls)",message="url and tls do not match: use https with tls, or http without tls"
-// +kubebuilder:validation:XValidation:rule="!has(self.httpHeaders) || self.httpHeaders.all(h, h.name.lowerAscii() != 'authorization')",message="all teams can read a CheckTemplate: put the login into a Secret, and name it in headersFrom"
+// +kubebuilder:validation:XValidation:rule="!has(self.httpHeaders) || self.httpHeaders.all(h, h.name.lowerAscii() != 'authorization')",message="all teams can read a CheckTemplate: put credentials in a Secret, and name it in headersFrom"
 type APICheck struct {
-	// url is an https URL, or that of a Service, such as http://alertmanager.monitoring.svc:9093/api/v2/alerts. Requests to
-	// other addresses than Services use the variable HTTPS_PROXY of the operator.
+	// url is an https URL, or a Service URL, such as http://alertmanager.monitoring.svc:9093/api/v2/alerts. Requests to
+	// hosts other than Services use the operator's HTTPS_PROXY.
 	// +required
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=512
 	URL string `json:"url"`
-	// query has the parameters of the URL. The operator encodes them. Defaults to none.
+	// query lists the URL's query parameters. The operator encodes them. Defaults to none.
 	// +optional
 	// +kubebuilder:validation:MaxProperties=16
 	Query map[string]QueryValue `json:"query,omitempty"`
@@ -71,20 +71,20 @@ type APICheck struct {
 	// +listType=atomic
 	// +kubebuilder:validation:MaxItems=16
 	HTTPHeaders []HTTPHeader `json:"httpHeaders,omitempty"`
-	// headersFrom refers to a Secret whose entries are more headers. Defaults to none.
+	// headersFrom refers to a Secret whose keys are additional headers. Defaults to none.
 	// +optional
 	HeadersFrom *HeadersSecretRef `json:"headersFrom,omitempty"`
-	// tls says how the check verifies the server. Defaults to the public CAs.
+	// tls configures server verification. Defaults to the public CAs.
 	// +optional
 	TLS *CheckTLS `json:"tls,omitempty"`
-	// passes is a CEL expression about the variable answer. True passes, false fails, and any other result or an error is
-	// inconclusive. So is an answer that has another status than 200, is not JSON, or is larger than 1 MiB.
+	// passes is a CEL expression over the variable answer, the JSON response. True passes, false fails, and any other
+	// result or an error is inconclusive. So is a response that is not status 200, is not JSON, or exceeds 1 MiB.
 	// +required
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=2048
 	Passes string `json:"passes"`
-	// shows is a CEL expression for a text that approvers and auditors see beside a precondition, such as the number of
-	// a ticket. They see its first 128 characters. Defaults to no text.
+	// shows is a CEL expression for text to display to approvers and auditors next to a precondition, such as a ticket
+	// number. It is truncated to 128 characters. Defaults to no text.
 	// +optional
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=1024
@@ -121,14 +121,15 @@ func (a *APICheck) Uses(placeholder string) bool {
 	return slices.ContainsFunc(a.Texts(), func(text string) bool { return strings.Contains(text, placeholder) })
 }
 
-// IsQuery reports whether a check asks another system about a revision, instead of asking its Pods.
+// IsQuery reports whether a check queries an external system about a revision, instead of probing its Pods.
 func (c Check) IsQuery() bool { return c.Prometheus != nil || c.API != nil }
 
-// maxPreconditionPeriod limits how old a yes can be at a promotion, in seconds.
+// maxPreconditionPeriod limits how old a passed result can be at a promotion, in seconds.
 const maxPreconditionPeriod = 300
 
-// AsPrecondition returns the check that the operator runs if a policy names the template as a precondition. Each answer
-// counts at once, so it has no delay and no thresholds. Its API is nil if the template is of another kind.
+// AsPrecondition returns the check that the operator runs if a policy names the template as a precondition. Each
+// response takes effect immediately, so it has no delay and no thresholds. Its API is nil if the template is of another
+// kind.
 func (t *CheckTemplate) AsPrecondition() Check {
 	period := min(cmp.Or(t.Spec.PeriodSeconds, DefaultAPIPeriodSeconds), maxPreconditionPeriod)
 	return Check{
@@ -140,37 +141,37 @@ func (t *CheckTemplate) AsPrecondition() Check {
 	}
 }
 
-// PreconditionStatus is what a precondition of a policy says about the candidate.
+// PreconditionStatus is the result of a policy's precondition for the candidate.
 type PreconditionStatus struct {
 	// name is the name of the CheckTemplate.
 	// +required
 	Name string `json:"name"`
 	// digest identifies the candidate.
 	Digest string `json:"digest" status:"internal"`
-	// state is Passed for a yes, Failed for a no, Inconclusive without a clear answer, and Running before the first request.
+	// state is Passed, Failed, Inconclusive if the response is unclear, or Running before the first request.
 	// +required
 	State CheckState `json:"state"`
-	// shows is the result of the expression shows of the CheckTemplate. Unset without one.
+	// shows is the result of the CheckTemplate's shows expression. Unset without one.
 	// +optional
 	Shows string `json:"shows,omitempty"`
-	// message says why the state is Inconclusive. It never repeats the answer.
+	// message says why the state is Inconclusive. It never quotes the response.
 	// +optional
 	Message string `json:"message,omitempty"`
-	// time is when one of the other fields last changed. The operator has asked again since.
+	// time is when one of the other fields last changed. The operator has polled again since.
 	// +required
 	Time metav1.Time `json:"time"`
 }
 
-// Describe returns a phrase for people, such as: change-ticket says yes (CHG-481).
+// Describe returns a human-readable phrase, such as: change-ticket passed (CHG-481).
 func (p PreconditionStatus) Describe() string {
-	phrase := p.Name + " has not answered yet"
+	phrase := p.Name + " is pending"
 	switch p.State {
 	case CheckPassed:
-		phrase = p.Name + " says yes"
+		phrase = p.Name + " passed"
 	case CheckFailed:
-		phrase = p.Name + " says no"
+		phrase = p.Name + " failed"
 	case CheckInconclusive:
-		phrase = p.Name + " has no clear answer"
+		phrase = p.Name + " is inconclusive"
 	}
 	if detail := cmp.Or(p.Shows, p.Message); detail != "" {
 		return phrase + " (" + detail + ")"
@@ -211,7 +212,7 @@ type Trial struct {
 	// state is Passed, Failed or Inconclusive.
 	// +required
 	State CheckState `json:"state"`
-	// shows is the result of the expression shows. Unset without one.
+	// shows is the result of the shows expression. Unset without one.
 	// +optional
 	Shows string `json:"shows,omitempty"`
 	// message says why the state is Inconclusive.

@@ -5,10 +5,9 @@ package v1alpha2
 
 import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-// ApprovalPolicy defines who must approve the Releases of some namespaces, and when
-// they may be promoted. If several policies cover a namespace, a promotion must satisfy
-// all of them. A policy without rules only restricts what other policies allow, for example with
-// requirements or windows.
+// ApprovalPolicy defines who must approve the Releases in a set of namespaces, and when they may be
+// promoted. If several policies cover a namespace, a promotion must satisfy all of them. A policy
+// without rules only restricts what other policies allow, for example with requirements or windows.
 //
 // +kubebuilder:object:root=true
 // +kubebuilder:resource:scope=Cluster,shortName=apol
@@ -26,7 +25,7 @@ type ApprovalPolicy struct {
 	// spec defines the required approvals, the change windows and the change freeze.
 	// +required
 	Spec ApprovalPolicySpec `json:"spec"`
-	// status says whether the policy is valid. The operator writes it.
+	// status reports whether the policy is valid. The operator writes it.
 	// +optional
 	Status ApprovalPolicyStatus `json:"status,omitzero"`
 }
@@ -34,11 +33,15 @@ type ApprovalPolicy struct {
 // ConditionValid is the condition of an ApprovalPolicy, and also its reason while it is True.
 const ConditionValid = "Valid"
 
+// ConditionEnforced exists only while it is False: the ApprovalPolicy selects a namespace that Countersign does not watch.
+const ConditionEnforced = "Enforced"
+
 // ApprovalPolicyStatus says whether a policy is valid. A policy applies as soon as it exists, so
 // GitOps tools have nothing to wait for, and only the condition has an observedGeneration.
 type ApprovalPolicyStatus struct {
-	// conditions has the condition Valid. It is False if a mistake in the policy blocks promotions,
-	// and its message then names the mistake. Unset until the operator has seen the policy.
+	// conditions contains the Valid condition. It is False if a configuration error in the policy
+	// blocks promotions, and its message then names the error. Unset until the operator has seen
+	// the policy.
 	// +optional
 	// +listType=map
 	// +listMapKey=type
@@ -61,9 +64,9 @@ type ApprovalPolicyList struct {
 // +kubebuilder:validation:XValidation:rule="self.?promotion.orValue('AfterApproval') != 'WithoutApproval' || !has(self.rules) || self.rules.size() == 0",message="a policy with rules always requires their approvals: remove promotion"
 // +kubebuilder:validation:XValidation:rule="!has(self.validFor) || (duration(self.validFor) >= duration('1m') && duration(self.validFor) <= duration('720h'))",message="validFor must be from 1m to 720h, for example 24h"
 type ApprovalPolicySpec struct {
-	// namespaces lists the namespaces that the policy covers, by name. A star matches
-	// any characters, as in prod-*. Labels of a namespace do not matter, because anyone
-	// who may change them could opt out.
+	// namespaces lists the namespaces that the policy covers, by name. The wildcard * matches any
+	// characters, as in prod-*. There is no label selector, because anyone who can label a
+	// namespace could opt out.
 	// +required
 	// +listType=set
 	// +kubebuilder:validation:MinItems=1
@@ -73,9 +76,9 @@ type ApprovalPolicySpec struct {
 	// +kubebuilder:validation:items:Pattern=`^[a-z0-9*]([-a-z0-9*]*[a-z0-9*])?$`
 	Namespaces []string `json:"namespaces"`
 
-	// rules lists the required approvals. Each approval must come from a different
-	// person, across all rules and policies. Without rules, the policy only restricts
-	// what other policies allow, and allows no promotion by itself.
+	// rules lists the required approvals. Each approval must come from a different person, across
+	// all rules and policies. Without rules, the policy only restricts what other policies allow,
+	// and does not itself allow promotions.
 	// +optional
 	// +listType=map
 	// +listMapKey=name
@@ -88,36 +91,35 @@ type ApprovalPolicySpec struct {
 	// +optional
 	Promotion Promotion `json:"promotion,omitempty"`
 
-	// validFor is how long an approval counts for the rules of this policy, from 1m to
-	// 720h after the vote. Defaults to 24h.
+	// validFor is how long an approval stays valid for this policy's rules, from 1m to 720h.
+	// Defaults to 24h.
 	// +optional
 	// +kubebuilder:default="24h"
 	ValidFor metav1.Duration `json:"validFor,omitzero"`
 
-	// people lists people who have several accounts. Their approvals count once. If
-	// one account changed a Release, none of the person's accounts can approve it. By
-	// default, each account counts as a person of its own.
+	// people lists people who have several accounts. Their approvals count once. If one account
+	// changed a Release, none of the person's accounts can approve it. By default, each account is
+	// a separate person.
 	// +optional
 	// +listType=map
 	// +listMapKey=name
 	// +kubebuilder:validation:MaxItems=256
 	People []Person `json:"people,omitempty"`
 
-	// breakGlass allows people on call to promote a candidate in an emergency, without
-	// the missing approvals. Every policy with rules or windows must set it and allow
-	// the person. A policy that only restricts can set it to allow fewer people. By
-	// default, break-glass is disabled.
+	// breakGlass allows on-call engineers to promote a candidate in an emergency, without the
+	// missing approvals. Every policy with rules or windows must set it and allow the user. A
+	// restrict-only policy can set it to allow fewer users. By default, break-glass is disabled.
 	// +optional
 	BreakGlass *BreakGlass `json:"breakGlass,omitempty"`
 
-	// windows limits the times at which a candidate may be promoted. The operator
-	// checks them when it would switch traffic, so people can vote at any time.
-	// Rollbacks ignore them. By default, promotions are allowed at any time.
+	// windows restricts when a candidate may be promoted. The operator evaluates them when it would
+	// switch traffic, so users can approve at any time. Rollbacks ignore them. By default,
+	// promotions are allowed at any time.
 	// +optional
 	Windows *Windows `json:"windows,omitempty"`
 
 	// changeFreeze blocks all promotions that the policy covers, even with all approvals.
-	// People can still vote, and rollbacks still work. By default, there is no freeze.
+	// Approvals, rejections and rollbacks still work. By default, there is no freeze.
 	// +optional
 	ChangeFreeze *ChangeFreeze `json:"changeFreeze,omitempty"`
 
@@ -130,20 +132,20 @@ type ApprovalPolicySpec struct {
 	// +optional
 	UnmanagedWorkloads UnmanagedWorkloads `json:"unmanagedWorkloads,omitzero"`
 
-	// adoptions lists the namespaces whose running applications are moving to Releases. Until the given time, Kubernetes can
-	// replace the Pods that ran when you added the entry, even if unmanagedWorkloads refuses them. If an author of the first
-	// candidate is unknown, it needs one more approval, even if unknownAuthorPolicy is Deny. The same holds for a ConfigMap or
-	// Secret of the previous revision that a candidate uses again. Defaults to none.
+	// adoptions lists the namespaces whose running applications are migrating to Releases. Until the given time, Kubernetes
+	// can replace the Pods that ran when you added the entry, even if unmanagedWorkloads denies them. If an author of the
+	// first candidate is unknown, it needs one more approval, even if unknownAuthorPolicy is Deny. The same holds for a
+	// ConfigMap or Secret of the previous revision that a candidate reuses. Defaults to none.
 	// +optional
 	// +listType=map
 	// +listMapKey=namespace
 	// +kubebuilder:validation:MaxItems=32
 	Adoptions []Adoption `json:"adoptions,omitempty"`
 
-	// trustedAutomation lists programs that may change a running revision in certain ways,
-	// without an approval. Every policy with rules that covers the namespace must list the
-	// program. A policy that only restricts can set the list to trust fewer programs. By
-	// default, no program is trusted.
+	// trustedAutomation lists service accounts or other users that may make specific changes to a
+	// running revision without approval. Every policy with rules that covers the namespace must
+	// list the user. A restrict-only policy can set it to trust fewer users. By default, none is
+	// trusted.
 	// +optional
 	// +listType=map
 	// +listMapKey=user
@@ -159,16 +161,16 @@ type ApprovalPolicySpec struct {
 	UnknownAuthorPolicy UnknownAuthorPolicy `json:"unknownAuthorPolicy,omitempty"`
 
 	// audit defines what the AuditRecord of a promotion keeps, in addition to its evidence. By default, it
-	// has the names of the changed keys of ConfigMaps, and none of their values.
+	// has the names of changed ConfigMap keys, but not their values.
 	// +optional
 	Audit Audit `json:"audit,omitzero"`
 }
 
 // Audit defines what AuditRecords keep. They never have the value of a Secret.
 type Audit struct {
-	// configMapDiffBytes is how many bytes of the changed lines of ConfigMaps an AuditRecord keeps. ConfigMaps
-	// can hold personal data, and nobody can remove it from the archive. If several policies apply, the largest
-	// value counts. Defaults to 0.
+	// configMapDiffBytes is how many bytes of the ConfigMap diff an AuditRecord keeps. ConfigMaps can contain
+	// personal data, which cannot be removed from the archive. If several policies apply, the largest value
+	// applies. Defaults to 0.
 	// +optional
 	// +kubebuilder:validation:Minimum=0
 	// +kubebuilder:validation:Maximum=262144
@@ -177,7 +179,7 @@ type Audit struct {
 
 // ChangeFreeze blocks promotions.
 type ChangeFreeze struct {
-	// reason tells people why, for example "INC-4711: database restore".
+	// reason explains the freeze to users, for example "INC-4711: database restore".
 	// +required
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=256
@@ -187,23 +189,22 @@ type ChangeFreeze struct {
 
 // Requirements are conditions that each revision must meet.
 type Requirements struct {
-	// imageDigests blocks revisions with images that are not named by digest
-	// (example.com/app@sha256:...). Defaults to false. The operator then pins each tag
-	// to the digest that a node pulls before people vote.
+	// imageDigests blocks revisions with images that are not referenced by digest
+	// (example.com/app@sha256:...). Defaults to false. The operator then pins each tag to the
+	// digest that a node pulls before approval.
 	// +optional
 	ImageDigests bool `json:"imageDigests,omitempty"`
 
-	// podSecurity is the level of the Kubernetes Pod Security Standards that Pods must
-	// meet: baseline or restricted. The Pods of a candidate start before anyone
-	// approves them. If they do not meet the level, they are not created. If a policy
-	// refuses other workloads, the level also applies to the exceptions. If unset,
-	// only the label pod-security.kubernetes.io/enforce of the namespace applies.
+	// podSecurity is the Pod Security Standards level that Pods must meet: baseline or restricted.
+	// The candidate's Pods start before approval. If they do not meet the level, they are not
+	// created. If a policy denies unmanaged workloads, the level also applies to the exceptions. If
+	// unset, only the namespace label pod-security.kubernetes.io/enforce applies.
 	// +optional
 	// +kubebuilder:validation:Enum=baseline;restricted
 	PodSecurity string `json:"podSecurity,omitempty"`
 
-	// checkTemplates lists the CheckTemplates that each revision with Services must name in its
-	// checks. By default, the team chooses its checks.
+	// checkTemplates lists the CheckTemplates that each revision with Services must reference in
+	// its checks. By default, the team chooses its checks.
 	// +optional
 	// +listType=set
 	// +kubebuilder:validation:MaxItems=16
@@ -211,8 +212,8 @@ type Requirements struct {
 	// +kubebuilder:validation:items:MaxLength=253
 	CheckTemplates []string `json:"checkTemplates,omitempty"`
 
-	// preconditions lists CheckTemplates of the kind api that must say yes, such as a test for an approved ticket. Until
-	// each of them does, a candidate waits and keeps its votes, and nothing starts that needs an approval. Break-glass
+	// preconditions lists CheckTemplates of type api that must pass, such as a test for an approved ticket. Until each
+	// of them does, a candidate waits and keeps its approvals, and nothing starts that needs an approval. Break-glass
 	// and rollbacks ignore them. Defaults to none.
 	// +optional
 	// +listType=set
@@ -221,7 +222,7 @@ type Requirements struct {
 	// +kubebuilder:validation:items:MaxLength=253
 	Preconditions []string `json:"preconditions,omitempty"`
 
-	// start is BeforeApproval or AfterApproval. AfterApproval keeps the Pods and Jobs of a candidate
+	// start is BeforeApproval or AfterApproval. AfterApproval prevents the candidate's Pods and Jobs
 	// from starting until it is approved. Defaults to BeforeApproval.
 	// +optional
 	Start Start `json:"start,omitempty"`
@@ -231,8 +232,8 @@ type Requirements struct {
 	// +optional
 	Attestations *Attestations `json:"attestations,omitempty"`
 
-	// minObservationSeconds is the shortest spec.observationSeconds that a revision may
-	// have. Defaults to 0, which allows all values.
+	// minObservationSeconds is the minimum spec.observationSeconds that a revision may have.
+	// Defaults to 0, which allows all values.
 	// +optional
 	// +kubebuilder:validation:Minimum=0
 	// +kubebuilder:validation:Maximum=86400
@@ -247,7 +248,7 @@ type Promotion string
 // +kubebuilder:validation:Enum=BeforeApproval;AfterApproval
 type Start string
 
-// Approvers is how a rule finds the people who may approve.
+// Approvers is how a rule determines its approvers.
 // +kubebuilder:validation:Enum=Listed;RBAC
 type Approvers string
 
@@ -262,7 +263,7 @@ const (
 // +kubebuilder:validation:Enum=RequireExtraApproval;Deny
 type UnknownAuthorPolicy string
 
-// Values of UnknownAuthor.
+// Values of UnknownAuthorPolicy.
 const (
 	// RequireExtraApproval requires one more approver.
 	RequireExtraApproval UnknownAuthorPolicy = "RequireExtraApproval"
@@ -270,9 +271,9 @@ const (
 	DenyUnknown UnknownAuthorPolicy = "Deny"
 )
 
-// Windows limits the times at which a candidate may be promoted. Schedules use local
-// time in timeZone. Across daylight-saving changes, a window that would start in the
-// skipped hour still starts, and a repeated hour is treated the same both times.
+// Windows restricts when a candidate may be promoted. Schedules use local time in timeZone. Across
+// daylight-saving changes, a window that would start in the skipped hour still starts, and a
+// repeated hour is treated the same both times.
 // +kubebuilder:validation:XValidation:rule="(has(self.allow) && self.allow.size() > 0) || (has(self.exclude) && self.exclude.size() > 0)",message="windows is empty: add allow or exclude"
 type Windows struct {
 	// allow lists the windows in which a candidate may be promoted. Defaults to any
@@ -287,8 +288,7 @@ type Windows struct {
 	// +listType=atomic
 	// +kubebuilder:validation:MaxItems=32
 	Exclude []Exclusion `json:"exclude,omitempty"`
-	// timeZone is the time zone of all schedules, by its name in the IANA database, for
-	// example Europe/Berlin. Defaults to UTC.
+	// timeZone is the IANA time zone of all schedules, for example Europe/Berlin. Defaults to UTC.
 	// +optional
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=64
@@ -299,9 +299,8 @@ type Windows struct {
 // Window is a recurring period of time.
 // +kubebuilder:validation:XValidation:rule="duration(self.duration) >= duration('1m') && duration(self.duration) <= duration('744h')",message="the duration of a window must be from 1m to 744h, for example 8h"
 type Window struct {
-	// schedule is when the window opens, in the format of cron: minute, hour, day of
-	// the month, month and day of the week. For example, "0 9 * * 1-5" is 09:00 from
-	// Monday to Friday.
+	// schedule is when the window opens, in cron format: minute, hour, day of month, month and day
+	// of week. For example, "0 9 * * 1-5" is 09:00 from Monday to Friday.
 	// +required
 	// +kubebuilder:validation:MinLength=9
 	// +kubebuilder:validation:MaxLength=128
@@ -329,11 +328,10 @@ type Exclusion struct {
 	// +kubebuilder:validation:Type=string
 	// +kubebuilder:validation:MaxLength=16
 	Duration *metav1.Duration `json:"duration,omitempty"`
-	// from is when an exclusion that happens once begins, for example
-	// 2026-12-23T00:00:00Z.
+	// from is when a one-time exclusion begins, for example 2026-12-23T00:00:00Z.
 	// +optional
 	From *metav1.Time `json:"from,omitempty"`
-	// to is when an exclusion that happens once ends.
+	// to is when a one-time exclusion ends.
 	// +optional
 	To *metav1.Time `json:"to,omitempty"`
 }
@@ -349,42 +347,40 @@ type ApprovalRule struct {
 	// +kubebuilder:validation:MaxLength=63
 	// +kubebuilder:validation:Pattern=`^[a-z0-9]([-a-z0-9]*[a-z0-9])?$`
 	Name string `json:"name"`
-	// requiredApprovals is the number of people who must approve under this rule.
+	// requiredApprovals is the number of approvals that this rule requires.
 	// +required
 	// +kubebuilder:validation:Minimum=1
 	// +kubebuilder:validation:Maximum=16
 	RequiredApprovals int32 `json:"requiredApprovals"`
-	// users lists the users who may approve, by the names that the API server uses, for
-	// example alice@example.com.
+	// users lists the users who may approve, by Kubernetes username, for example alice@example.com.
 	// +optional
 	// +listType=set
 	// +kubebuilder:validation:MaxItems=64
 	// +kubebuilder:validation:items:MinLength=1
 	// +kubebuilder:validation:items:MaxLength=253
 	Users []string `json:"users,omitempty"`
-	// groups lists the groups whose members may approve, by the names that the API
-	// server uses.
+	// groups lists the groups whose members may approve, by Kubernetes group name.
 	// +optional
 	// +listType=set
 	// +kubebuilder:validation:MaxItems=64
 	// +kubebuilder:validation:items:MinLength=1
 	// +kubebuilder:validation:items:MaxLength=253
 	Groups []string `json:"groups,omitempty"`
-	// approvers is Listed or RBAC. Listed accepts only the people in users and groups. RBAC also
-	// accepts users whom RBAC grants the verb approve. The
-	// resource is approvalrules in the API group countersign.dev, with the name
-	// POLICY.RULE, in the namespace of the Release. Countersign checks this when a user
-	// votes, and again before it switches traffic. A role that allows everything, such
-	// as cluster-admin, is not sufficient. Defaults to Listed.
+	// approvers is Listed or RBAC. Listed accepts only users and groups. RBAC also accepts users
+	// whom RBAC grants the approve verb. The resource is approvalrules in the API group
+	// countersign.dev, with the name POLICY.RULE, in the Release's namespace. Countersign checks
+	// this when a user votes, and again before it switches traffic. A wildcard role, such as
+	// cluster-admin, is not sufficient. Defaults to Listed.
 	// +optional
 	Approvers Approvers `json:"approvers,omitempty"`
-	// canVeto allows the people of this rule to block a candidate. Their rejection
-	// blocks it until they withdraw the rejection. Defaults to false.
+	// canVeto allows this rule's approvers to veto a candidate. Their rejection blocks it until
+	// they withdraw it. Defaults to false.
 	// +optional
 	CanVeto bool `json:"canVeto,omitempty"`
-	// codeReviews lets reviews of pull requests meet this rule. Each change since the active
-	// revision then needs requiredApprovals reviews, or the rule needs votes. The Git host and the
-	// job that signs attestations become trusted. By default, only votes count.
+	// codeReviews lets pull request reviews satisfy this rule. Each change since the active
+	// revision then needs requiredApprovals reviews, or the rule needs in-cluster approvals. The
+	// Git host and the job that signs attestations become trusted. By default, only those approvals
+	// count.
 	// +optional
 	CodeReviews *CodeReviewers `json:"codeReviews,omitempty"`
 }
@@ -392,15 +388,15 @@ type ApprovalRule struct {
 // CodeReviewers are the people whose code reviews count for a rule.
 // +kubebuilder:validation:XValidation:rule="has(self.accounts) && self.accounts.size() > 0 || has(self.teams) && self.teams.size() > 0",message="codeReviews names no reviewers: add accounts or teams"
 type CodeReviewers struct {
-	// accounts lists accounts of the Git host as HOST:LOGIN#ID, for example github:alice#583231.
-	// Only the numeric ID counts, because people can change their logins. Defaults to none.
+	// accounts lists Git host accounts as HOST:LOGIN#ID, for example github:alice#583231. Only the
+	// numeric ID counts, because usernames can change. Defaults to none.
 	// +optional
 	// +listType=set
 	// +kubebuilder:validation:MaxItems=256
 	// +kubebuilder:validation:items:MaxLength=253
 	Accounts []string `json:"accounts,omitempty"`
-	// teams lists teams of the Git host, for example github:acme/reviewers. The signing job has
-	// to name the same team, with the flag --team of attest. Defaults to none.
+	// teams lists Git host teams, for example github:acme/reviewers. The signing job must pass the
+	// same team to attest --team. Defaults to none.
 	// +optional
 	// +listType=set
 	// +kubebuilder:validation:MaxItems=16
@@ -420,8 +416,8 @@ type Person struct {
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=63
 	Name string `json:"name"`
-	// users lists the accounts of the person: the names that the API server uses, accounts of
-	// Git hosts such as github:alice#583231, and the email addresses in their commits.
+	// users lists the person's accounts: Kubernetes usernames, Git host accounts such as
+	// github:alice#583231, and commit email addresses.
 	// +required
 	// +listType=set
 	// +kubebuilder:validation:MinItems=1

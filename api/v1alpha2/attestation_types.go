@@ -4,13 +4,13 @@
 package v1alpha2
 
 // AttestationLabel with the value "true" marks a ConfigMap whose values are attestations. Only their
-// signatures matter, so anybody may write it.
+// signatures matter, so write access to it needs no restriction.
 const AttestationLabel = "countersign.dev/attestation"
 
 // ManifestsSubject is the subject of the Provenance of a Release's manifests.
 const ManifestsSubject = "manifests"
 
-// Attestations requires signed statements of a pipeline about who wrote a revision. These people
+// Attestations requires signed statements from a pipeline about who wrote a revision. These people
 // count as authors, and cannot approve it.
 // +kubebuilder:validation:XValidation:rule="has(self.images) && self.images.size() > 0 || has(self.manifests) && self.manifests",message="attestations requires nothing: add images, or set manifests to true"
 type Attestations struct {
@@ -21,8 +21,8 @@ type Attestations struct {
 	// +kubebuilder:validation:MaxItems=8
 	// +kubebuilder:validation:items:MaxLength=1024
 	PublicKeys []string `json:"publicKeys"`
-	// images lists the images that need an attestation, without tag or digest. A star matches any
-	// characters, as in registry.example.com/shop/*. Approvers see all other images as vendor images. Defaults to none.
+	// images lists the images that need an attestation, without tag or digest. The wildcard * matches any characters,
+	// as in registry.example.com/shop/*. Approvers see all other images as vendor images. Defaults to none.
 	// +optional
 	// +listType=set
 	// +kubebuilder:validation:MaxItems=32
@@ -33,8 +33,8 @@ type Attestations struct {
 	// known authors, and needs no extra approval. Defaults to false.
 	// +optional
 	Manifests bool `json:"manifests,omitempty"`
-	// ticketPattern is a regular expression (RE2), such as ^SHOP-[0-9]+$. Each new change has to name a
-	// ticket that matches it. By default, changes need no ticket.
+	// ticketPattern is a regular expression (RE2), such as ^SHOP-[0-9]+$. Each new change must
+	// reference a ticket that matches it. By default, changes need no ticket.
 	// +optional
 	// +kubebuilder:validation:MaxLength=256
 	TicketPattern string `json:"ticketPattern,omitempty"`
@@ -46,7 +46,7 @@ type Change struct {
 	Commit string `json:"commit"`
 	// title is the first line of its message, or the title of its pull request.
 	Title string `json:"title"`
-	// url is the page of the pull request or commit. Unset if the host is unknown.
+	// url links to the pull request or commit. Unset if the host is unknown.
 	// +optional
 	URL string `json:"url,omitempty"`
 	// authors lists the accounts that the Git host authenticated, such as github:alice#583231, and the
@@ -56,7 +56,7 @@ type Change struct {
 	// reviewers lists the accounts with write access that approved this change in its pull request.
 	// +optional
 	Reviewers []string `json:"reviewers,omitempty"`
-	// note says why the change lacks reviewers, for example because somebody pushed it directly.
+	// note says why the change lacks reviewers, for example because it was a direct push.
 	// +optional
 	Note string `json:"note,omitempty"`
 	// imageUpdate is set if a bot wrote the change, and only changed tags or digests in the manifests.
@@ -78,7 +78,7 @@ type ImageUpdate struct {
 type Ticket struct {
 	// id is the name of the ticket, such as SHOP-42.
 	ID string `json:"id"`
-	// url is the page of the ticket. Unset if it is unknown.
+	// url links to the ticket. Unset if it is unknown.
 	// +optional
 	URL string `json:"url,omitempty"`
 }
@@ -93,11 +93,11 @@ type Provenance struct {
 	// problem says why the subject has no valid attestation. Unset if it has one.
 	// +optional
 	Problem string `json:"problem,omitempty"`
-	// votesSuffice is true if votes can promote the revision despite the problem, because the
+	// votesSuffice is true if approvals can promote the revision despite the problem, because the
 	// policies that require the attestation accept code reviews.
 	// +optional
 	VotesSuffice bool `json:"votesSuffice,omitempty"`
-	// repository is the address of the Git repository.
+	// repository is the URL of the Git repository.
 	// +optional
 	Repository string `json:"repository,omitempty"`
 	// commit is the commit that the pipeline built.
@@ -131,10 +131,10 @@ type Contributor struct {
 
 // CodeReviews says which rules the code reviews of a candidate meet.
 type CodeReviews struct {
-	// rules lists these rules as POLICY/RULE. Unset if code reviews meet no rule.
+	// rules lists these rules as POLICY/RULE. Unset if code reviews satisfy no rule.
 	// +optional
 	Rules []string `json:"rules,omitempty"`
-	// problem says why a rule that accepts code reviews needs votes. Unset if reviews meet all such rules.
+	// problem says why a rule that accepts code reviews needs approvals. Unset if reviews satisfy all such rules.
 	// +optional
 	Problem string `json:"problem,omitempty"`
 	// change is the first change with that problem. Unset if the problem is not about a commit.

@@ -17,8 +17,9 @@ const (
 	RecordNamespaceLabel = "countersign.dev/namespace"
 )
 
-// AuditRecord is one entry in the cluster's chain of records: a switch, a review, a changed policy or
-// an inventory. Only the operator writes it. To verify and read records, run kubectl countersign audit export.
+// AuditRecord is one entry in the cluster's hash-chained audit trail: a switch, a review, a changed policy or
+// an inventory. Only the operator writes it. To verify and read the trail, run kubectl countersign audit
+// export.
 //
 // +kubebuilder:object:root=true
 // +kubebuilder:resource:scope=Cluster
@@ -26,7 +27,7 @@ const (
 // +kubebuilder:printcolumn:name="Age",type=date,JSONPath=`.metadata.creationTimestamp`
 type AuditRecord struct {
 	metav1.TypeMeta `json:",inline"`
-	// metadata is the standard object metadata. The name is the number of the record, with 12 digits.
+	// metadata is the standard object metadata. The name is the sequence number, with 12 digits.
 	// +optional
 	metav1.ObjectMeta `json:"metadata,omitempty"`
 	// summary describes the record in one line. Its hash does not cover this field.

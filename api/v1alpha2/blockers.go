@@ -9,46 +9,47 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
-// Blockers are everything that a candidate still waits for, in order. The operator promotes it when there is none.
+// Blockers lists everything that blocks a candidate's promotion, in order. The operator promotes it when the list
+// is empty.
 type Blockers []Blocker
 
-// Blocker is one thing that a candidate waits for.
+// Blocker is one thing that blocks a candidate's promotion.
 type Blocker struct {
-	// reason is for programs. It is the reason of a condition, such as AwaitingApproval, or else Steps, Pods, Checks or Observation.
+	// reason is machine-readable: a condition reason, such as AwaitingApproval, or else Steps, Pods, Checks or Observation.
 	Reason string `json:"reason"`
 
 	// waitingFor completes the words "waiting for", such as "1 approval from qa".
 	WaitingFor string `json:"waitingFor"`
 
-	// actor is who can end the wait: Operator, Authors, Approvers or PlatformTeam.
+	// actor is who can resolve the blocker: Operator, Authors, Approvers or PlatformTeam.
 	Actor Actor `json:"actor"`
 
-	// advice says how they end it. Unset if the wait ends by itself, or if the commands are enough.
+	// advice says how to resolve it. Unset if it clears automatically, or if the commands suffice.
 	// +optional
 	Advice string `json:"advice,omitempty"`
 
-	// commands lists the commands of the plugin that help, such as approve or retry.
+	// commands lists the relevant kubectl plugin commands, such as approve or retry.
 	// +optional
 	Commands []string `json:"commands,omitempty"`
 
-	// notBefore is the earliest time at which the wait can end. For a change window, that is when it opens. For approvals, it
-	// is from when they last until that window. Unset if there is no such time.
+	// notBefore is the earliest time at which the blocker can clear. For a change window, that is when it opens. For
+	// approvals, it is the earliest time to approve without expiry before that window. Unset if there is no such time.
 	// +optional
 	NotBefore *metav1.Time `json:"notBefore,omitempty"`
 }
 
-// Actor is who can end a wait.
+// Actor is who can resolve a blocker.
 type Actor string
 
 // Values of Actor.
 const (
-	// ActorOperator: the wait ends by itself.
+	// ActorOperator: the blocker clears automatically.
 	ActorOperator Actor = "Operator"
-	// ActorAuthors: the people who deploy the application have to act.
+	// ActorAuthors: the application's authors must act.
 	ActorAuthors Actor = "Authors"
-	// ActorApprovers: people whom a policy names have to act.
+	// ActorApprovers: the approvers that a policy names must act.
 	ActorApprovers Actor = "Approvers"
-	// ActorPlatformTeam: the owners of the policies or of the cluster have to act.
+	// ActorPlatformTeam: the policy owners or cluster administrators must act.
 	ActorPlatformTeam Actor = "PlatformTeam"
 )
 
@@ -56,15 +57,15 @@ const (
 const (
 	// BlockerObservation: the active revision is under observation, so the idle color keeps the previous revision.
 	BlockerObservation = "Observation"
-	// BlockerSteps: a step has not succeeded yet.
+	// BlockerSteps: a pre-promotion Job has not succeeded yet.
 	BlockerSteps = "Steps"
 	// BlockerPods: the candidate lacks available Pods.
 	BlockerPods = "Pods"
-	// BlockerChecks: the checks before the switch have not passed yet.
+	// BlockerChecks: the prePromotion checks have not passed yet.
 	BlockerChecks = "Checks"
 )
 
-// Find returns the first blocker with one of some reasons, or nil.
+// Find returns the first blocker with one of the given reasons, or nil.
 func (all Blockers) Find(reasons ...string) *Blocker {
 	i := slices.IndexFunc(all, func(one Blocker) bool { return slices.Contains(reasons, one.Reason) })
 	if i < 0 {
@@ -73,7 +74,7 @@ func (all Blockers) Find(reasons ...string) *Blocker {
 	return &all[i]
 }
 
-// OtherThan returns the blockers that have none of some reasons.
+// OtherThan returns the blockers that have none of the given reasons.
 func (all Blockers) OtherThan(reasons ...string) Blockers {
 	return slices.DeleteFunc(slices.Clone(all), func(one Blocker) bool { return slices.Contains(reasons, one.Reason) })
 }

@@ -9,9 +9,8 @@ import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 // approvals or a closed window. It does not override a change freeze, a veto, a failed
 // check or missing Pods. Another person must review each use afterwards.
 type BreakGlass struct {
-	// groups lists the groups whose members may use break-glass, by the names that the
-	// API server uses. Authors of the revision cannot use it. If an author is unknown,
-	// two of these people have to request it.
+	// groups lists the groups whose members may use break-glass, by Kubernetes group name. Authors
+	// of the revision cannot use it. If an author is unknown, two members must request it.
 	// +required
 	// +listType=set
 	// +kubebuilder:validation:MinItems=1
@@ -19,10 +18,9 @@ type BreakGlass struct {
 	// +kubebuilder:validation:items:MinLength=1
 	// +kubebuilder:validation:items:MaxLength=253
 	Groups []string `json:"groups"`
-	// reviewWithin is the time in which another person must review a use of
-	// break-glass, from 1m to 720h. After that, the condition ReviewPending has the
-	// reason ReviewOverdue. Approvals promote no other candidate until the review.
-	// Defaults to 48h.
+	// reviewWithin is the deadline for another person to review a use of break-glass, from 1m to
+	// 720h. After that, the condition ReviewPending has the reason ReviewOverdue. Approvals promote
+	// no other candidate until the review. Defaults to 48h.
 	// +optional
 	// +kubebuilder:default="48h"
 	ReviewWithin metav1.Duration `json:"reviewWithin,omitzero"`
@@ -72,8 +70,8 @@ type PendingReview struct {
 	ID string `json:"id"`
 	// digest identifies the revision that the use promoted or started.
 	Digest string `json:"digest"`
-	// started is true if the use started steps or Pods, or if a canceled switch may have moved traffic.
-	// The use then needs its review even without a promotion.
+	// started is true if the use started Jobs or Pods, or if a canceled switch may have moved traffic.
+	// The use then needs a review even without a promotion.
 	Started bool `json:"started,omitempty" status:"internal"`
 	// by is the user who used break-glass.
 	By string `json:"by"`

@@ -13,17 +13,16 @@ import (
 
 // Checks defines the tests of a revision before and after it receives traffic.
 type Checks struct {
-	// prePromotion lists the checks of the candidate. They run directly against each of
-	// its Pods as soon as the Pods are ready. All of them must pass before the
-	// candidate can be promoted. Defaults to none.
+	// prePromotion lists the checks of the candidate. They run directly against each candidate Pod
+	// once the Pods are ready. All must pass before the candidate can be promoted. Defaults to
+	// none.
 	// +optional
 	// +listType=map
 	// +listMapKey=name
 	// +kubebuilder:validation:MaxItems=16
 	PrePromotion []Check `json:"prePromotion,omitempty"`
-	// postPromotion lists the checks of the active revision. They run against its Pods
-	// during the observation after a switch. If one fails, the operator rolls back.
-	// Defaults to none.
+	// postPromotion lists the checks of the active revision. They run against its Pods during the
+	// observation period. If one fails, the operator rolls back. Defaults to none.
 	// +optional
 	// +listType=map
 	// +listMapKey=name
@@ -31,13 +30,13 @@ type Checks struct {
 	PostPromotion []Check `json:"postPromotion,omitempty"`
 }
 
-// Check is one test. It runs every periodSeconds against every Pod of its workload. A run
-// succeeds if every Pod answers as expected. A job runs only once.
+// Check is one test. It runs every periodSeconds against every Pod of its workload. A run succeeds
+// if every Pod responds as expected. A job runs only once.
 // +kubebuilder:validation:XValidation:rule="!has(self.timeoutSeconds) || !has(self.periodSeconds) || self.timeoutSeconds <= self.periodSeconds",message="timeoutSeconds must not be longer than periodSeconds"
 // +kubebuilder:validation:XValidation:rule="[has(self.http), has(self.tcp), has(self.grpc), self.?readinessProbe.orValue(false), has(self.prometheus), has(self.templateRef), has(self.job), has(self.jobRef)].exists_one(x, x)",message="a check needs exactly one of http, tcp, grpc, readinessProbe, prometheus, templateRef, job and jobRef"
 // +kubebuilder:validation:XValidation:rule="!has(self.api)",message="only a CheckTemplate can have api: ask the platform team for one, and name it in templateRef"
 type Check struct {
-	// name identifies the check among the others.
+	// name is the check's unique name.
 	// +required
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=40
@@ -52,30 +51,30 @@ type Check struct {
 	// grpc queries each Pod with the gRPC health protocol (grpc.health.v1).
 	// +optional
 	GRPC *GRPCCheck `json:"grpc,omitempty"`
-	// readinessProbe, if true, takes the kubelet's verdict on the Pods' readiness probe, and sends no request. Without
-	// such a probe, the check connects to the first port of the Pods. Defaults to false.
+	// readinessProbe, if true, uses the result of the kubelet's readiness probe, and sends no request. Without such a
+	// probe, the check connects to the Pods' first port. Defaults to false.
 	// +optional
 	ReadinessProbe bool `json:"readinessProbe,omitempty"`
-	// prometheus queries a Prometheus in the cluster about the tested Pods, once per run. If
-	// the result is not exactly one number, the run is inconclusive. For a Prometheus
-	// with a login, with headers or outside the cluster, use templateRef.
+	// prometheus queries an in-cluster Prometheus about the tested Pods, once per run. If the
+	// result is not exactly one number, the run is inconclusive. For authentication, headers or an
+	// external Prometheus, use templateRef.
 	// +optional
 	// +kubebuilder:validation:XValidation:rule="self.address.matches('^https?://[a-z0-9]([-a-z0-9]*[a-z0-9])?[.][a-z0-9]([-a-z0-9]*[a-z0-9])?[.]svc([.][-.a-z0-9]*[a-z0-9])?(:[1-9][0-9]{0,4})?(/[-._~a-zA-Z0-9/]*)?$')",message="address must be a Service in the cluster: write http://<service>.<namespace>.svc:<port>, or ask the platform team for a CheckTemplate"
 	// +kubebuilder:validation:XValidation:rule="self.address.startsWith('https:') == has(self.tls)",message="address and tls do not match: use https with tls, or http without tls"
 	// +kubebuilder:validation:XValidation:rule="!has(self.httpHeaders) && !has(self.secretRef)",message="only a CheckTemplate can have httpHeaders and secretRef: ask the platform team for one, and name it in templateRef"
 	Prometheus *PrometheusCheck `json:"prometheus,omitempty"`
-	// api is only for the operator, which copies it from a CheckTemplate. A Release cannot have it.
+	// api is set only by the operator, from a CheckTemplate. A Release cannot set it.
 	// +optional
 	// +kubebuilder:validation:Schemaless
 	// +kubebuilder:pruning:PreserveUnknownFields
 	// +kubebuilder:validation:Type=object
 	API *APICheck `json:"api,omitempty"`
-	// templateRef refers to a CheckTemplate, whose test the check runs. The times and
-	// thresholds that the template sets replace those of the check. Approvals cover the test.
+	// templateRef refers to a CheckTemplate, whose test the check runs. The template's timings and
+	// thresholds override those of the check. Approvals cover the test.
 	// +optional
 	TemplateRef *CheckTemplateRef `json:"templateRef,omitempty"`
-	// job runs a Job of your own once, before or after the switch. periodSeconds,
-	// timeoutSeconds, successThreshold and failureThreshold do not apply to it.
+	// job runs a custom Job once, before or after the switch. periodSeconds, timeoutSeconds,
+	// successThreshold and failureThreshold do not apply to it.
 	// +optional
 	Job *JobCheck `json:"job,omitempty"`
 	// jobRef names a hook Job of your chart, such as a post-upgrade test. It then runs as this check instead of
@@ -87,20 +86,20 @@ type Check struct {
 	// +optional
 	// +kubebuilder:validation:MaxLength=63
 	Workload string `json:"workload,omitempty"`
-	// initialDelaySeconds is the number of seconds to wait before the first run,
-	// counted from when the check could run. Defaults to 0.
+	// initialDelaySeconds is the delay in seconds before the first run, counted from when the check
+	// could run. Defaults to 0.
 	// +optional
 	// +kubebuilder:validation:Minimum=0
 	// +kubebuilder:validation:Maximum=3600
 	InitialDelaySeconds int32 `json:"initialDelaySeconds,omitempty"`
-	// periodSeconds is the number of seconds from one run to the next. Defaults to 5.
+	// periodSeconds is the interval between runs, in seconds. Defaults to 5.
 	// +optional
 	// +kubebuilder:default=5
 	// +kubebuilder:validation:Minimum=1
 	// +kubebuilder:validation:Maximum=3600
 	PeriodSeconds int32 `json:"periodSeconds,omitempty"`
-	// timeoutSeconds is the number of seconds in which a Pod must answer. It cannot be
-	// longer than periodSeconds. Defaults to 1.
+	// timeoutSeconds is the timeout for a Pod's response, in seconds. It cannot exceed
+	// periodSeconds. Defaults to 1.
 	// +optional
 	// +kubebuilder:default=1
 	// +kubebuilder:validation:Minimum=1
@@ -113,9 +112,9 @@ type Check struct {
 	// +kubebuilder:validation:Minimum=1
 	// +kubebuilder:validation:Maximum=100
 	SuccessThreshold int32 `json:"successThreshold,omitempty"`
-	// failureThreshold is the number of runs that must fail, without a successful run
-	// between them, before the check fails. Defaults to 3. Unless you raise this field or periodSeconds, a postPromotion check
-	// also fails if all Pods answer wrongly for 3 seconds.
+	// failureThreshold is the number of runs that must fail, without a successful run between them, before the check fails.
+	// Defaults to 3. Unless you raise this field or periodSeconds, a postPromotion check also fails if all Pods respond
+	// incorrectly for 3 seconds.
 	// +optional
 	// +kubebuilder:default=3
 	// +kubebuilder:validation:Minimum=1
@@ -144,9 +143,8 @@ type HTTPCheck struct {
 	// +optional
 	// +kubebuilder:validation:Enum=GET;HEAD;POST;PUT;PATCH;DELETE;OPTIONS
 	Method string `json:"method,omitempty"`
-	// httpHeaders lists the headers of the request. The header Host sets the requested
-	// host. Do not write secrets here, because everyone who can read the Release can
-	// read them. Defaults to none.
+	// httpHeaders lists the headers of the request. The Host header sets the requested host. Do not
+	// put secrets here: anyone who can read the Release can read them. Defaults to none.
 	// +optional
 	// +listType=atomic
 	// +kubebuilder:validation:MaxItems=16
@@ -175,7 +173,7 @@ type HTTPCheck struct {
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=1024
 	BodyMatches string `json:"bodyMatches,omitempty"`
-	// tls makes the check use HTTPS. Defaults to plain HTTP.
+	// tls enables HTTPS. Defaults to plain HTTP.
 	// +optional
 	TLS *CheckTLS `json:"tls,omitempty"`
 }
@@ -211,7 +209,7 @@ type TCPCheck struct {
 	Port intstr.IntOrString `json:"port"`
 }
 
-// GRPCCheck queries the health of a gRPC server. Only the answer SERVING is a success.
+// GRPCCheck queries the health of a gRPC server. Only the status SERVING is a success.
 type GRPCCheck struct {
 	// port is the port of the Pod: a number, or the name of a container port in the
 	// template.
@@ -224,7 +222,7 @@ type GRPCCheck struct {
 	// +kubebuilder:validation:MaxLength=253
 	// +kubebuilder:validation:Pattern=`^[-._/A-Za-z0-9]+$`
 	Service string `json:"service,omitempty"`
-	// tls makes the check use TLS. Defaults to a connection without TLS.
+	// tls enables TLS. Defaults to plaintext.
 	// +optional
 	TLS *CheckTLS `json:"tls,omitempty"`
 }
@@ -241,17 +239,16 @@ const (
 // PrometheusCheck runs an instant query and compares the result with a number.
 // +kubebuilder:validation:XValidation:rule="has(self.min) || has(self.max)",message="the check accepts any result: write min, max or both"
 type PrometheusCheck struct {
-	// address is the URL of a Service in the cluster that has the API of Prometheus,
-	// for example http://prometheus.monitoring.svc:9090. If the API has a path before
-	// /api/v1/query, add it. The Service needs a cluster IP, and the operator connects
-	// to that. A CheckTemplate can also have an https URL outside the cluster.
+	// address is the URL of an in-cluster Service with the Prometheus API, for example
+	// http://prometheus.monitoring.svc:9090. If the API has a path before /api/v1/query, add it.
+	// The Service needs a cluster IP, and the operator connects to that. A CheckTemplate can also
+	// have an external https URL.
 	// +required
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=512
 	Address string `json:"address"`
-	// query is a PromQL query with one number as its result. ${namespace} stands for
-	// the namespace of the Release. ${pods} stands for a regular expression that
-	// matches the names of the tested Pods.
+	// query is a PromQL query that returns one number. ${namespace} stands for the Release's
+	// namespace. ${pods} stands for a regular expression that matches the names of the tested Pods.
 	// +required
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=2048
@@ -278,8 +275,8 @@ type PrometheusCheck struct {
 	// +kubebuilder:validation:MaxLength=32
 	// +kubebuilder:validation:Pattern=`^-?[0-9]{1,15}([.][0-9]{1,9})?$`
 	Max string `json:"max,omitempty"`
-	// tls says how the check verifies the server. A Release needs it if address begins with
-	// https. In a CheckTemplate, it defaults to the public CAs.
+	// tls configures server verification. A Release needs it if address begins with https. In a
+	// CheckTemplate, it defaults to the public CAs.
 	// +optional
 	TLS *CheckTLS `json:"tls,omitempty"`
 	// httpHeaders lists the headers of the request, such as X-Scope-OrgID. Only a
@@ -289,7 +286,7 @@ type PrometheusCheck struct {
 	// +listType=atomic
 	// +kubebuilder:validation:MaxItems=16
 	HTTPHeaders []HTTPHeader `json:"httpHeaders,omitempty"`
-	// secretRef refers to the login. Only a CheckTemplate can have it. Defaults to none.
+	// secretRef refers to credentials. Only a CheckTemplate can set it. Defaults to none.
 	// +optional
 	SecretRef *CheckSecretRef `json:"secretRef,omitempty"`
 }
@@ -309,8 +306,8 @@ const (
 	// EnvPrefix is the prefix of all these variables. A template must not set variables
 	// with this prefix.
 	EnvPrefix = "COUNTERSIGN_"
-	// EnvRelease, EnvNamespace, EnvColor and EnvDigest are the Release, its namespace,
-	// the tested color, and the digest that people vote on.
+	// EnvRelease, EnvNamespace, EnvColor and EnvDigest are the Release, its namespace, the tested
+	// color, and the revision's digest.
 	EnvRelease   = "COUNTERSIGN_RELEASE"
 	EnvNamespace = "COUNTERSIGN_NAMESPACE"
 	EnvColor     = "COUNTERSIGN_COLOR"
@@ -328,17 +325,16 @@ const (
 // JobCheck is a Job that tests a revision. The check passes if the containers of its template
 // succeed, and fails if one of them fails. Injected sidecars do not count.
 type JobCheck struct {
-	// template is the PodTemplateSpec of the Job, with at most 32 KiB. Its Pods always
-	// get the restartPolicy Never, and backoffLimit decides about retries. The operator describes the revision in
-	// the environment variables COUNTERSIGN_RELEASE, COUNTERSIGN_NAMESPACE,
-	// COUNTERSIGN_COLOR, COUNTERSIGN_DIGEST, COUNTERSIGN_ADDRESSES, COUNTERSIGN_SERVICES and
-	// COUNTERSIGN_PREVIEWS. Approvals also cover the ConfigMaps and Secrets that the
+	// template is the PodTemplateSpec of the Job, up to 32 KiB. Its Pods always get the restartPolicy Never, and
+	// backoffLimit controls retries. The operator describes the revision in the environment variables
+	// COUNTERSIGN_RELEASE, COUNTERSIGN_NAMESPACE, COUNTERSIGN_COLOR, COUNTERSIGN_DIGEST, COUNTERSIGN_ADDRESSES,
+	// COUNTERSIGN_SERVICES and COUNTERSIGN_PREVIEWS. Approvals also cover the ConfigMaps and Secrets that the
 	// template refers to. Unknown fields are rejected.
 	// +required
 	// +kubebuilder:pruning:PreserveUnknownFields
 	Template runtime.RawExtension `json:"template"`
-	// timeoutSeconds is the number of seconds in which each try must complete, counted from the
-	// start of its containers. After that, the operator stops the Job and the try fails. Defaults to 300.
+	// timeoutSeconds is the timeout of each attempt, in seconds, counted from the start of its
+	// containers. After that, the operator stops the Job and the attempt fails. Defaults to 300.
 	// +optional
 	// +kubebuilder:default=300
 	// +kubebuilder:validation:Minimum=5

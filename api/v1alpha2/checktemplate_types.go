@@ -9,8 +9,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
-// CheckTemplate is a test that the checks of all Releases can use. A check refers to it
-// with templateRef. An ApprovalPolicy can require it by name, as a check or as a precondition.
+// CheckTemplate is a reusable check that any Release can use. A check refers to it with
+// templateRef. An ApprovalPolicy can require it by name, as a check or as a precondition.
 //
 // +kubebuilder:object:root=true
 // +kubebuilder:resource:scope=Cluster
@@ -37,7 +37,7 @@ type CheckTemplate struct {
 // CheckTemplateSpec defines the test of a CheckTemplate. If it changes, candidates that use it need new approvals.
 // +kubebuilder:validation:XValidation:rule="[has(self.http), has(self.tcp), has(self.grpc), self.?readinessProbe.orValue(false), has(self.prometheus), has(self.api), has(self.job)].exists_one(x, x)",message="a CheckTemplate needs exactly one of http, tcp, grpc, readinessProbe, prometheus, api and job"
 // +kubebuilder:validation:XValidation:rule="!has(self.timeoutSeconds) || self.timeoutSeconds <= (has(self.periodSeconds) ? self.periodSeconds : has(self.api) ? 30 : 5)",message="timeoutSeconds must not be longer than periodSeconds, which defaults to 5, and to 30 for api"
-// +kubebuilder:validation:XValidation:rule="!has(self.api) || !has(self.periodSeconds) || self.periodSeconds >= 10",message="vendors limit their requests: set periodSeconds to 10 or more"
+// +kubebuilder:validation:XValidation:rule="!has(self.api) || !has(self.periodSeconds) || self.periodSeconds >= 10",message="vendor APIs are rate-limited: set periodSeconds to 10 or more"
 // +kubebuilder:validation:XValidation:rule="!has(self.job) || !has(self.periodSeconds) && !has(self.timeoutSeconds) && !has(self.successThreshold) && !has(self.failureThreshold)",message="a job runs once: remove periodSeconds, timeoutSeconds and the thresholds, and use job.timeoutSeconds or job.backoffLimit"
 type CheckTemplateSpec struct {
 	// http sends an HTTP request to each Pod, as in a check.
@@ -49,8 +49,8 @@ type CheckTemplateSpec struct {
 	// grpc queries each Pod with the gRPC health protocol, as in a check.
 	// +optional
 	GRPC *GRPCCheck `json:"grpc,omitempty"`
-	// readinessProbe, if true, takes the kubelet's verdict on the Pods' readiness probe, and sends no request. Without
-	// such a probe, the check connects to the first port of the Pods. Defaults to false.
+	// readinessProbe, if true, uses the result of the kubelet's readiness probe, and sends no request. Without such a
+	// probe, the check connects to the Pods' first port. Defaults to false.
 	// +optional
 	ReadinessProbe bool `json:"readinessProbe,omitempty"`
 	// job runs a Job in the namespace of the Release, as in a check.
@@ -59,45 +59,46 @@ type CheckTemplateSpec struct {
 	// prometheus is a query, as in a check. Active revisions keep the query that was approved
 	// with them, but use the current address, tls, httpHeaders and secretRef.
 	// +optional
-	// +kubebuilder:validation:XValidation:rule="self.address.matches('^https?://[a-z0-9]([-.a-z0-9]*[a-z0-9])?(:[1-9][0-9]{0,4})?(/[-._~a-zA-Z0-9/]*)?$')",message="address must be a URL without a login or parameters: write https://<host>/<path>, and put a login into secretRef"
+	// +kubebuilder:validation:XValidation:rule="self.address.matches('^https?://[a-z0-9]([-.a-z0-9]*[a-z0-9])?(:[1-9][0-9]{0,4})?(/[-._~a-zA-Z0-9/]*)?$')",message="address must be a URL without credentials or parameters: write https://<host>/<path>, and put credentials in secretRef"
 	// +kubebuilder:validation:XValidation:rule="self.address.matches('^https?://[a-z0-9]([-a-z0-9]*[a-z0-9])?[.][a-z0-9]([-a-z0-9]*[a-z0-9])?[.]svc([.:/].*)?$') || self.address.startsWith('https:') && !(has(self.tls) && has(self.tls.insecureSkipVerify) && self.tls.insecureSkipVerify)",message="an address outside the cluster needs a verified certificate: use https without insecureSkipVerify, or http://<service>.<namespace>.svc:<port>"
 	// +kubebuilder:validation:XValidation:rule="self.address.startsWith('https:') || !has(self.tls)",message="address and tls do not match: use https with tls, or http without tls"
-	// +kubebuilder:validation:XValidation:rule="!has(self.httpHeaders) || self.httpHeaders.all(h, h.name.lowerAscii() != 'authorization')",message="all teams can read a CheckTemplate: put the login into a Secret, and name it in secretRef"
+	// +kubebuilder:validation:XValidation:rule="!has(self.httpHeaders) || self.httpHeaders.all(h, h.name.lowerAscii() != 'authorization')",message="all teams can read a CheckTemplate: put credentials in a Secret, and name it in secretRef"
 	Prometheus *PrometheusCheck `json:"prometheus,omitempty"`
-	// api asks any HTTP API. Its periodSeconds defaults to 30 and its timeoutSeconds to 10, and a check cannot change them.
-	// Active revisions keep the approved query, body and passes, but use the current url, tls, httpHeaders and headersFrom.
+	// api queries an HTTP API. Its periodSeconds defaults to 30 and its timeoutSeconds to 10, and a check cannot change
+	// them. Active revisions keep the approved query, body and passes, but use the current url, tls, httpHeaders and
+	// headersFrom.
 	// +optional
 	API *APICheck `json:"api,omitempty"`
 	// stage is where a Release must use the template if a policy requires it: PrePromotion or
 	// PostPromotion. Defaults to PostPromotion for prometheus and api, and to PrePromotion otherwise.
 	// +optional
 	Stage CheckStage `json:"stage,omitempty"`
-	// initialDelaySeconds replaces that field of each check that uses the template. If it is
-	// unset and a policy requires the template, the check must keep the default, 0.
+	// initialDelaySeconds overrides that field in each check that uses the template. If it is unset
+	// and a policy requires the template, the check must keep the default, 0.
 	// +optional
 	// +kubebuilder:validation:Minimum=1
 	// +kubebuilder:validation:Maximum=3600
 	InitialDelaySeconds int32 `json:"initialDelaySeconds,omitempty"`
-	// periodSeconds replaces that field of each check that uses the template. If it is
-	// unset and a policy requires the template, the check must keep the default, 5.
+	// periodSeconds overrides that field in each check that uses the template. If it is unset and a
+	// policy requires the template, the check must keep the default, 5.
 	// +optional
 	// +kubebuilder:validation:Minimum=1
 	// +kubebuilder:validation:Maximum=3600
 	PeriodSeconds int32 `json:"periodSeconds,omitempty"`
-	// timeoutSeconds replaces that field of each check that uses the template. If it is
-	// unset and a policy requires the template, the check must keep the default, 1.
+	// timeoutSeconds overrides that field in each check that uses the template. If it is unset and
+	// a policy requires the template, the check must keep the default, 1.
 	// +optional
 	// +kubebuilder:validation:Minimum=1
 	// +kubebuilder:validation:Maximum=300
 	TimeoutSeconds int32 `json:"timeoutSeconds,omitempty"`
-	// successThreshold replaces that field of each check that uses the template. If it is
-	// unset and a policy requires the template, the check must keep the default, 1.
+	// successThreshold overrides that field in each check that uses the template. If it is unset
+	// and a policy requires the template, the check must keep the default, 1.
 	// +optional
 	// +kubebuilder:validation:Minimum=1
 	// +kubebuilder:validation:Maximum=100
 	SuccessThreshold int32 `json:"successThreshold,omitempty"`
-	// failureThreshold replaces that field of each check that uses the template. If it is
-	// unset and a policy requires the template, the check must keep the default, 3.
+	// failureThreshold overrides that field in each check that uses the template. If it is unset
+	// and a policy requires the template, the check must keep the default, 3.
 	// +optional
 	// +kubebuilder:validation:Minimum=1
 	// +kubebuilder:validation:Maximum=100

@@ -5,18 +5,19 @@ package v1alpha2
 
 // Types of the conditions of a Release. Their meaning follows the kstatus
 // convention: Reconciling and Stalled are present only when True, and never together.
+// See https://github.com/kubernetes-sigs/cli-utils/blob/master/pkg/kstatus/README.md
 const (
 	// ConditionReady: True when the active revision serves traffic and nothing is wrong. It stays
 	// True while a candidate waits for approval, and is False while Reconciling or Stalled is True.
 	ConditionReady = "Ready"
 	// ConditionReconciling: True while the operator works on a new revision or on a rollback.
 	ConditionReconciling = "Reconciling"
-	// ConditionStalled: True when the operator cannot continue until somebody acts.
+	// ConditionStalled: True when the operator cannot continue without manual intervention.
 	ConditionStalled = "Stalled"
 	// ConditionReleased: True when the newest revision in the spec is the active one.
 	ConditionReleased = "Released"
-	// ConditionAvailable: True when the active revision has ready endpoints. Before the first
-	// promotion, it is True while the earlier Pods serve. It is Unknown while a check of the observation is inconclusive.
+	// ConditionAvailable: True when the active revision has ready endpoints. Before the first promotion, it is True
+	// while the adopted Pods serve. It is Unknown while a postPromotion check is inconclusive.
 	ConditionAvailable = "Available"
 	// ConditionApproved: True when approvals or break-glass allow the promotion of the candidate.
 	ConditionApproved = "Approved"
@@ -43,36 +44,36 @@ const (
 	// ReasonAwaitingApproval: the candidate needs approvals.
 	//
 	// On: Approved=False, Ready=True, Released=False.
-	// Next: if the message names you or your group, review the candidate, and vote on the digest that
-	//   you see there.
+	// Next: if the message names you or your group, review the candidate, and approve or reject the digest that the
+	//   diff shows.
 	// Run: kubectl countersign diff RELEASE -n NAMESPACE
 	ReasonAwaitingApproval = "AwaitingApproval"
 	// ReasonOutsideWindow: the candidate has its approvals, but the change window is closed.
 	//
 	// On: Approved=False.
-	// Next: nothing. The operator promotes the candidate when the window opens. In an emergency,
-	//   somebody on call can use break-glass.
+	// Next: nothing. The operator promotes the candidate when the window opens. In an emergency, an on-call engineer
+	//   can use break-glass.
 	// Run: kubectl get approvalpolicies -o jsonpath='{range .items[*]}{.metadata.name}: {.spec.windows}{"\n"}{end}'
 	ReasonOutsideWindow = "OutsideWindow"
-	// ReasonPreconditionNotMet: the candidate has its approvals, but a precondition of a policy has not said yes.
+	// ReasonPreconditionNotMet: the candidate has its approvals, but a policy's precondition has not passed.
 	//
 	// On: Approved=False.
-	// Next: do what the precondition asks for, such as getting the ticket approved. The operator keeps asking, and the votes
-	//   stay. If it has no clear answer, tell the platform team. In an emergency, somebody on call can use break-glass.
+	// Next: satisfy the precondition, for example by getting the ticket approved. The operator keeps polling, and
+	//   approvals are kept. If the result is inconclusive, contact the platform team. In an emergency, an on-call
+	//   engineer can use break-glass.
 	// Run: kubectl countersign explain RELEASE -n NAMESPACE
 	ReasonPreconditionNotMet = "PreconditionNotMet"
-	// ReasonChangeFreeze: a change freeze stops all promotions in the namespaces of a policy.
+	// ReasonChangeFreeze: a change freeze blocks all promotions in the namespaces that a policy covers.
 	//
 	// On: Approved=False.
-	// Next: ask the owner of the policy that the message names to end the change freeze. Rollbacks
-	//   still work.
+	// Next: ask the owner of the policy in the message to lift the change freeze. Rollbacks still work.
 	// Run: kubectl patch approvalpolicy POLICY --type=merge -p '{"spec":{"changeFreeze":null}}'
 	ReasonChangeFreeze = "ChangeFreeze"
-	// ReasonUnsatisfiable: the policies require more approvals than the named people can give.
+	// ReasonUnsatisfiable: the policies require more approvals than the eligible approvers can give.
 	//
 	// On: Approved=False.
-	// Next: ask the owner of the policy to fix what the message names. They can add people to a
-	//   rule or require fewer approvals.
+	// Next: ask the policy owner to fix the problem in the message. They can add approvers to a rule, or require fewer
+	//   approvals.
 	// Run: kubectl edit approvalpolicy POLICY
 	ReasonUnsatisfiable = "Unsatisfiable"
 	// ReasonPaused: the release is paused, because spec.paused is true.
@@ -108,7 +109,7 @@ const (
 	// ReasonUnavailable: the active revision has no ready Pods, or a Service has no ready endpoints of it.
 	//
 	// On: Available=False, Ready=False, Stalled=True.
-	// Next: look at the active Pods and the Service. If the revision is the cause, a rollback is the fastest fix.
+	// Next: inspect the active Pods and the Service. If the revision is the cause, a rollback is the fastest fix.
 	// Run: kubectl get pods -n NAMESPACE -l countersign.dev/release=RELEASE
 	ReasonUnavailable = "Unavailable"
 	// ReasonScaledToZero: the active revision has no Pods, because the Release is scaled to zero.
@@ -119,7 +120,7 @@ const (
 	ReasonScaledToZero = "ScaledToZero"
 )
 
-// Reasons of Stalled, and of a halted candidate.
+// Reasons of Stalled, and of a failed, rejected, aborted or rolled-back candidate.
 const (
 	// ReasonInvalidSpec: the spec is not valid.
 	//
@@ -127,8 +128,8 @@ const (
 	// Next: fix the field that the message names, and apply the Release again.
 	// Run: kubectl edit release RELEASE -n NAMESPACE
 	ReasonInvalidSpec = "InvalidSpec"
-	// ReasonObjectMissing: a Service in spec.services does not exist. Or the template refers to a ConfigMap or
-	// Secret that does not exist, lacks a key, or cannot be read.
+	// ReasonObjectMissing: a Service in spec.services does not exist. Or the template references a ConfigMap or Secret
+	// that does not exist, lacks a key, or cannot be read.
 	//
 	// On: Ready=False, Released=False, Stalled=True.
 	// Next: apply the manifest of the object that the message names. For a ConfigMap or Secret, you can
@@ -142,30 +143,30 @@ const (
 	//   application does not need that port, list the other ports in spec.services[].ports.
 	// Run: kubectl edit release RELEASE -n NAMESPACE
 	ReasonPortNotServed = "PortNotServed"
-	// ReasonChecksUnreachable: the checks get no answer from the Pods, so the operator does not know
-	// whether they are healthy. It neither promotes the candidate nor rolls back.
+	// ReasonChecksUnreachable: the checks get no response from the Pods, so their health is unknown. The operator
+	// neither promotes the candidate nor rolls back.
 	//
 	// On: Available=Unknown, Ready=False, Released=False, Stalled=True.
 	// Next: in a namespace that denies traffic by default, apply config/network/allow-checks.yaml. Under
 	//   strict mTLS, exclude the port of the check, or use a job or prometheus check. If a node is lost, wait for a minute.
 	// Run: kubectl get networkpolicies -n NAMESPACE
 	ReasonChecksUnreachable = "ChecksUnreachable"
-	// ReasonImageDigestLost: another admission controller removed or changed the digest of an image, so
-	// the Pods could run an image that nobody approved.
+	// ReasonImageDigestLost: another admission controller removed or changed an image digest, so the Pods could run an
+	// unapproved image.
 	//
 	// On: Ready=False, Released=False, Stalled=True.
 	// Next: ask the platform team to make the rule that rewrites images keep their digests. Then retry,
 	//   or apply a new revision.
 	// Run: kubectl get deployment RELEASE-COLOR -n NAMESPACE -o jsonpath='{..image}'
 	ReasonImageDigestLost = "ImageDigestLost"
-	// ReasonStepFailed: a step of the candidate failed or timed out, or its Job disappeared without a
-	// result. The operator never repeats a step by itself.
+	// ReasonJobFailed: a pre-promotion Job failed, timed out, or disappeared without a result. The operator never
+	// reruns it automatically.
 	//
 	// On: Ready=False, Released=False, Stalled=True.
-	// Next: find out what the step has changed. Then apply a new revision, or retry. Both need new
-	//   approvals, and run all steps again.
+	// Next: find out what the Job has changed. Then apply a new revision, or retry. Both need new approvals, and rerun
+	//   all pre-promotion Jobs.
 	// Run: kubectl logs -n NAMESPACE -l countersign.dev/release=RELEASE,countersign.dev/step --prefix
-	ReasonStepFailed = "JobFailed"
+	ReasonJobFailed = "JobFailed"
 	// ReasonReadFailed: the operator cannot read the objects of the Release, so the rest of the status
 	// can be outdated.
 	//
@@ -173,19 +174,27 @@ const (
 	// Next: ask the platform team to fix the cause in the message. The operator retries automatically.
 	// Run: kubectl logs -n countersign-system deployment/countersign-operator --all-pods --since=15m
 	ReasonReadFailed = "ReadFailed"
-	// ReasonNameTaken: the Release needs a name that another object has: for a Service, a preview Service, a
-	// Deployment, a CronJob, or the copy of a ConfigMap or Secret.
+	// ReasonNamespaceNotWatched: the namespace is outside the scope of a namespace-scoped installation. The
+	// active revision keeps serving and stays protected, but nothing observes, promotes or rolls back.
+	//
+	// On: Available=Unknown, Ready=False, Stalled=True.
+	// Next: ask the platform team to add the namespace to the Helm value watchNamespaces. A deletion of
+	//   the Release also waits for that.
+	// Run: kubectl describe release RELEASE -n NAMESPACE
+	ReasonNamespaceNotWatched = "NamespaceNotWatched"
+	// ReasonNameTaken: another object already has a name that the Release needs: for a Service, a preview Service, a
+	// Deployment, a CronJob, or a ConfigMap or Secret snapshot.
 	//
 	// On: Ready=False, Released=False, Stalled=True.
-	// Next: choose another name, or ask the owner of that object. Delete it only if nobody uses it, because
-	//   a Service can carry production traffic.
+	// Next: choose another name, or contact that object's owner. Delete it only if it is unused, because a Service can
+	//   carry production traffic.
 	// Run: kubectl get services,deployments,cronjobs,configmaps -n NAMESPACE -L countersign.dev/release
 	ReasonNameTaken = "NameTaken"
 	// ReasonNamespaceNotGoverned: Countersign cannot protect the namespace. The namespace lacks its label, has
 	// too many Releases, or has objects with Countersign's labels that the operator did not create.
 	//
 	// On: Ready=False, Released=False, Stalled=True.
-	// Next: do what the message says. If the label is missing, look for a refusal in the operator's log.
+	// Next: follow the message. If the label is missing, look for a denied request in the operator's log.
 	// Run: kubectl get namespace NAMESPACE -L admission.countersign.dev/governed
 	ReasonNamespaceNotGoverned = "NamespaceNotGoverned"
 	// ReasonServiceUnsupported: the operator cannot manage a Service as it is configured now.
@@ -198,36 +207,35 @@ const (
 	// terminates such a Pod, but does not delete EndpointSlices.
 	//
 	// On: Available=Unknown, Ready=False, Released=False, Stalled=True.
-	// Next: ask who created the EndpointSlice or Endpoints that the message names, then delete it.
-	//   Rollbacks still work.
+	// Next: find out who created the EndpointSlice or Endpoints in the message, then delete it. Rollbacks still work.
 	// Run: kubectl get endpointslices -n NAMESPACE -l kubernetes.io/service-name=SERVICE --show-labels
 	ReasonForeignEndpoints = "ForeignEndpoints"
-	// ReasonSelectorConflict: the selector of a Service matches unapproved Pods, or something keeps
-	// changing the Service.
+	// ReasonSelectorConflict: a Service's selector matches unapproved Pods, or another client keeps changing the
+	// Service.
 	//
 	// On: Ready=False, Released=False, Stalled=True.
-	// Next: follow the message. Either change the labels that match, or stop the tool that keeps
+	// Next: follow the message. Either change the matching labels, or stop the controller or pipeline that keeps
 	//   changing the Service.
 	// Run: kubectl get service SERVICE -n NAMESPACE -o yaml --show-managed-fields
 	ReasonSelectorConflict = "SelectorConflict"
-	// ReasonAdoptedUnusable: the operator cannot copy the old Pods of a Deployment in spec.workloads
-	// for a rollback.
+	// ReasonAdoptedUnusable: the operator cannot copy the adopted Pods of a Deployment in spec.workloads for a
+	// rollback.
 	//
 	// On: Ready=False, Released=False, Stalled=True.
 	// Next: fix what the message names. Or set the template of the Deployment back to what these Pods run,
 	//   and promote that revision first.
 	// Run: kubectl get deployment DEPLOYMENT -n NAMESPACE -o yaml
 	ReasonAdoptedUnusable = "AdoptedUnusable"
-	// ReasonDrifted: somebody changed the active Deployment, or the copy of a ConfigMap or Secret that the active or
-	// previous revision uses. The operator cannot undo that change.
+	// ReasonDrifted: the active Deployment was modified, or a ConfigMap or Secret snapshot that the active or previous
+	// revision uses. The operator cannot revert that change.
 	//
 	// On: Ready=False, Released=False, Stalled=True.
 	// Next: do what the message says: restore the original, promote a new revision, or roll back. Then find
 	//   out who made the change.
 	// Run: kubectl get deployment RELEASE-COLOR -n NAMESPACE -o yaml --show-managed-fields
 	ReasonDrifted = "Drifted"
-	// ReasonRestorePending: the Release comes from a backup, and waits for a confirmation. Its
-	// Pods keep serving, and the operator changes nothing.
+	// ReasonRestorePending: the Release was restored from a backup, and waits for confirmation. Its Pods keep serving,
+	// and the operator changes nothing.
 	//
 	// On: Ready=False, Released=False, Stalled=True, Available=True, Available=False.
 	// Next: a cluster administrator checks that the objects come from the backup, and confirms the
@@ -238,8 +246,8 @@ const (
 	// serving.
 	//
 	// On: Ready=False, Released=False, Stalled=True.
-	// Next: look at the Pods that do not start. Promote a fixed revision, or request another
-	//   restart with a larger number.
+	// Next: inspect the Pods that do not start. Promote a fixed revision, or request another restart with a higher
+	//   number.
 	// Run: kubectl get pods -n NAMESPACE -l countersign.dev/release=RELEASE
 	ReasonRestartStuck = "RestartStuck"
 	// ReasonNoPolicy: no ApprovalPolicy with rules covers the namespace.
@@ -248,27 +256,26 @@ const (
 	// Next: ask the owner of the policies to add the namespace to one.
 	// Run: kubectl patch approvalpolicy POLICY --type=json -p '[{"op":"add","path":"/spec/namespaces/-","value":"NAMESPACE"}]'
 	ReasonNoPolicy = "NoPolicy"
-	// ReasonGateBroken: part of the approval gate failed its self-test, so all promotions are
-	// stopped.
+	// ReasonGateBroken: part of the approval gate failed its self-test, so all promotions are blocked.
 	//
 	// On: Approved=False, Ready=False, Released=False, Stalled=True.
 	// Next: fix what the message names. Promotions then resume automatically. Rollbacks still work.
 	// Run: kubectl countersign doctor RELEASE -n NAMESPACE
 	ReasonGateBroken = "GateBroken"
-	// ReasonGateNotVerified: the API server or the webhook does not answer the self-test of the
-	// approval gate, so all promotions are stopped.
+	// ReasonGateNotVerified: the API server or the webhook does not respond to the approval gate's self-test, so all
+	// promotions are blocked.
 	//
 	// On: Approved=False.
-	// Next: nothing for this Release. Promotions resume automatically after an answer. The message
-	//   says which component does not answer. Automatic rollbacks still work.
+	// Next: nothing for this Release. The message names the unresponsive component, and promotions resume
+	//   automatically when it responds. Automatic rollbacks still work.
 	// Run: kubectl get events -n countersign-probe
 	ReasonGateNotVerified = "GateNotVerified"
 	// ReasonAttestationMissing: a policy requires attestations, and an image or the manifests have no
 	// valid one, or a change names no ticket.
 	//
 	// On: Approved=False.
-	// Next: let the pipeline attest what the message names, and apply its ConfigMap in the namespace
-	//   of the Release. The message also says why the operator ignored an attestation. Votes stay valid.
+	// Next: have the pipeline attest the subject in the message, and apply its ConfigMap in the Release's namespace.
+	//   The message also says why the operator ignored an attestation. Approvals stay valid.
 	// Run: kubectl get configmaps -n NAMESPACE -l countersign.dev/attestation=true
 	ReasonAttestationMissing = "AttestationMissing"
 	// ReasonAuthorsUnknown: the author of the revision is unknown, so self-approval cannot be ruled
@@ -291,42 +298,39 @@ const (
 	// time.
 	//
 	// On: Ready=False, Released=False, Stalled=True.
-	// Next: look at the Pods of the candidate. Apply a fixed template, or retry the candidate if
-	//   the cause was elsewhere.
+	// Next: inspect the candidate's Pods. Apply a fixed template, or retry the candidate if the cause was external.
 	// Run: kubectl countersign retry RELEASE -n NAMESPACE
 	ReasonProgressDeadlineExceeded = "ProgressDeadlineExceeded"
 	// ReasonCheckFailed: a check failed.
 	//
 	// On: Available=False, Ready=False, Released=False, Stalled=True.
-	// Next: read the result of the check. Apply a fixed template, or retry the candidate if the
-	//   cause was elsewhere.
+	// Next: read the check result. Apply a fixed template, or retry the candidate if the cause was external.
 	// Run: kubectl get release RELEASE -n NAMESPACE -o jsonpath='{range .status.checks[*]}{.stage} {.name}: {.state}: {.message}{"\n"}{end}'
 	ReasonCheckFailed = "CheckFailed"
-	// ReasonRejected: a person with veto rights rejected the candidate.
+	// ReasonRejected: an approver vetoed the candidate.
 	//
 	// On: Approved=False, Ready=False, Released=False, Stalled=True.
-	// Next: ask that person for the reason. Apply a fixed template, or ask them to withdraw the
-	//   rejection.
+	// Next: ask that approver for the reason. Apply a fixed template, or ask them to withdraw the rejection.
 	// Run: kubectl countersign status RELEASE -n NAMESPACE
 	ReasonRejected = "Rejected"
-	// ReasonAborted: somebody aborted the candidate.
+	// ReasonAborted: a user aborted the candidate.
 	//
 	// On: Ready=False, Released=False, Stalled=True.
 	// Next: apply a new revision, or retry this one. A retry needs new approvals.
 	// Run: kubectl countersign retry RELEASE -n NAMESPACE
 	ReasonAborted = "Aborted"
-	// ReasonRolledBack: the revision was rolled back, because it failed or somebody requested it.
+	// ReasonRolledBack: the revision was rolled back, because it failed or a user requested it.
 	//
 	// On: Ready=False, Released=False, Stalled=True.
 	// Next: find the cause in the message, then apply a fixed template. To try the same template
-	//   again, add an annotation to it. If the rollback was a mistake, a person can reinstate the version.
+	//   again, add an annotation to it. If the rollback was a mistake, a user can reinstate the version.
 	// Run: kubectl get release RELEASE -n NAMESPACE -o jsonpath='{.status.candidate.halted.message}'
 	ReasonRolledBack = "RolledBack"
 	// ReasonIrreversible: the active revision failed. It is marked irreversible, so the operator
 	// does not roll it back automatically.
 	//
 	// On: Ready=False, Released=False, Stalled=True.
-	// Next: decide: apply a fixed template, or roll back anyway.
+	// Next: apply a fixed template, or roll back anyway.
 	// Run: kubectl countersign rollback RELEASE -n NAMESPACE --irreversible
 	ReasonIrreversible = "Irreversible"
 	// ReasonRollbackDelayed: the active revision fails, and the previous one is or was affected too. The cause may be
@@ -336,20 +340,19 @@ const (
 	// Next: check what both revisions depend on, such as a database. If the active revision is the cause, roll back now.
 	// Run: kubectl countersign rollback RELEASE -n NAMESPACE
 	ReasonRollbackDelayed = "RollbackDelayed"
-	// ReasonRollbackImpossible: the active revision fails, and there is no healthy previous revision. Or
-	// somebody asked to roll back or to undo a rollback, and the operator cannot do it.
+	// ReasonRollbackImpossible: the active revision is failing, and there is no healthy previous revision. Or the
+	// operator cannot carry out a rollback or reinstate request.
 	//
 	// On: Ready=False, Released=False, Stalled=True.
-	// Next: if both revisions fail, fix what they depend on. Otherwise, apply a fixed template and
-	//   get it approved. In an emergency, use break-glass. If somebody requested the rollback, withdraw that request.
+	// Next: if both revisions are failing, fix their shared dependency. Otherwise, apply a fixed template and get it
+	//   approved. In an emergency, use break-glass. If the rollback was requested, withdraw that request.
 	// Run: kubectl annotate release RELEASE -n NAMESPACE countersign.dev/rollback-
 	ReasonRollbackImpossible = "RollbackImpossible"
 )
 
 // Reasons of the other conditions.
 const (
-	// ReasonAdoptedServing: the earlier Pods keep serving, because no revision has been promoted
-	// yet.
+	// ReasonAdoptedServing: the adopted Pods keep serving, because no revision has been promoted yet.
 	//
 	// On: Available=True.
 	// Next: nothing. The first revision needs approvals.
@@ -359,8 +362,7 @@ const (
 	// observationSeconds plus progressDeadlineSeconds.
 	//
 	// On: Available=True, Available=Unknown, Ready=False, Ready=True, Released=False, Stalled=True.
-	// Next: fix the source that the check reads. The message of the check says what is missing,
-	//   such as data in Prometheus.
+	// Next: fix the check's data source. The check's message says what is missing, such as data in Prometheus.
 	// Run: kubectl get release RELEASE -n NAMESPACE -o jsonpath='{.status.checks}'
 	ReasonChecksInconclusive = "ChecksInconclusive"
 	// ReasonQuorumMet: the candidate has all required approvals.
@@ -369,20 +371,20 @@ const (
 	// Next: nothing.
 	// Run: kubectl describe release RELEASE -n NAMESPACE
 	ReasonQuorumMet = "QuorumMet"
-	// ReasonWriteRefused: the API server refuses something that the operator has to write, for
-	// example a Deployment with an invalid template.
+	// ReasonWriteRefused: the API server rejects an object that the operator must write, for example a Deployment with
+	// an invalid template.
 	//
 	// On: Ready=False, Released=False, Stalled=True.
-	// Next: fix the cause in the message. The operator tries again automatically.
+	// Next: fix the cause in the message. The operator retries automatically.
 	// Run: kubectl describe release RELEASE -n NAMESPACE
 	ReasonWriteRefused = "WriteRefused"
-	// ReasonReinstated: a person undoes a rollback, so the candidate needs no new votes.
+	// ReasonReinstated: a user reinstated the rolled-back revision, so the candidate needs no new approvals.
 	//
 	// On: Approved=True.
 	// Next: nothing. The operator switches to the candidate when its checks have passed.
 	// Run: kubectl get release RELEASE -n NAMESPACE --watch
 	ReasonReinstated = "Reinstated"
-	// ReasonBreakGlass: somebody on call promotes the candidate with break-glass.
+	// ReasonBreakGlass: an on-call engineer is promoting the candidate with break-glass.
 	//
 	// On: Approved=True.
 	// Next: nothing. Another person reviews this use of break-glass afterwards.

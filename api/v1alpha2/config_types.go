@@ -15,22 +15,22 @@ const (
 	Secret    ConfigKind = "Secret"
 )
 
-// Deployment stands for a Deployment in spec.workloads in records of authors. No spec can name this kind.
+// Deployment stands for a Deployment in spec.workloads in author records. No spec can name this kind.
 const Deployment ConfigKind = "Deployment"
 
 // CronJobKind stands for a CronJob in spec.workloads in the same way.
 const CronJobKind ConfigKind = "CronJob"
 
-// JobKind stands for the hook Job in the jobRef of a step in the same way.
+// JobKind stands for the hook Job in the jobRef of a pre-promotion Job in the same way.
 const JobKind ConfigKind = "Job"
 
-// ConfigSpec defines how approvals cover ConfigMaps and Secrets. The operator copies the objects
-// that the template refers to, and the Pods use the copies. So approvals cover their data, and a
-// rollback restores it.
+// ConfigSpec defines how approvals cover ConfigMaps and Secrets. The operator snapshots the objects
+// that the template references, and the Pods use the snapshots. So approvals cover their data, and
+// a rollback restores it.
 type ConfigSpec struct {
-	// live lists objects that the Pods use directly instead of a copy, for example feature
-	// flags. Approvals cover only their names, so each promotion needs one more approver.
-	// A Secret that a trusted program rotates needs no entry. Defaults to none.
+	// live lists objects that the Pods use directly instead of a snapshot, for example feature
+	// flags. Approvals cover only their names, so each promotion needs one more approver. A Secret
+	// that trusted automation rotates need not be listed. Defaults to none.
 	// +optional
 	// +listType=map
 	// +listMapKey=kind
@@ -51,31 +51,29 @@ type ConfigRef struct {
 	Name string `json:"name"`
 }
 
-// ConfigSnapshot is a ConfigMap or Secret of a revision, with the copy that its Pods use.
+// ConfigSnapshot is a ConfigMap or Secret of a revision, with the snapshot that its Pods use.
 type ConfigSnapshot struct {
 	// kind is the kind of both objects.
 	Kind ConfigKind `json:"kind"`
 	// name is the name of the original, as in the template.
 	Name string `json:"name"`
-	// copy is the name of the copy.
+	// copy is the snapshot's name.
 	Copy string `json:"copy"`
-	// hash is the hash of the data. For a ConfigMap, it is a SHA-256 hash. For a
-	// Secret, it is an HMAC with a key of the operator, so that it reveals nothing
-	// about the data.
+	// hash is the hash of the data. For a ConfigMap, it is a SHA-256 hash. For a Secret, it is an
+	// HMAC with an operator key, so that it reveals nothing about the data.
 	Hash string `json:"hash" status:"internal"`
-	// absent is true if the original does not exist and the template marks it as
-	// optional. The copy is then empty, so that an object that is created later does
-	// not become part of the revision.
+	// absent is true if the original does not exist and the template marks it as optional. The
+	// snapshot is then empty, so that an object created later does not become part of the revision.
 	// +optional
 	Absent bool `json:"absent,omitempty"`
-	// rotates is true if trusted programs may change the values of this Secret without an
-	// approval. The copy then follows them, and hash stays that of the approved data.
-	// Anybody who controls the source of the Secret controls its values.
+	// rotates is true if trusted automation may change this Secret's values without approval. The
+	// snapshot then follows them, and hash stays that of the approved data. Anyone who controls the
+	// Secret's source controls its values.
 	// +optional
 	Rotates bool `json:"rotates,omitempty"`
 }
 
-// Original refers to the ConfigMap or Secret that people wrote.
+// Original refers to the ConfigMap or Secret that the snapshot was taken from.
 func (c ConfigSnapshot) Original() ConfigRef { return ConfigRef{Kind: c.Kind, Name: c.Name} }
 
 // Compare orders references by their kind, and then by their name.

@@ -14,7 +14,7 @@
 //
 // The status of a Release has two kinds of fields. Some store facts that cannot be computed again, such as who
 // approved a promotion, and the operator bases its decisions on these facts. The others, such as the phase and
-// the conditions, are a summary for people and tools. No decision depends on that summary.
+// the conditions, are a summary for users and clients. No decision depends on that summary.
 //
 // Only Countersign itself reads some of the stored facts, such as hashes and counters. The description of such a
 // field ends with a sentence that begins with "Internal:", and docs/reference/stability.md exempts the field from its promise.

@@ -7,7 +7,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
-// AutomaticRollback says whether the operator would roll back a failure of the active revision.
+// AutomaticRollback reports whether the operator would roll back a failure of the active revision.
 type AutomaticRollback string
 
 const (
@@ -21,7 +21,7 @@ const (
 	RollbackTargetUnhealthy AutomaticRollback = "TargetUnhealthy"
 )
 
-// HealthRecord is what the rollback policy remembers between two decisions.
+// HealthRecord is the state that the rollback policy keeps between two decisions.
 type HealthRecord struct {
 	// chargedSeconds is the duration of the active revision's earlier failures, in seconds.
 	// +optional
@@ -29,7 +29,7 @@ type HealthRecord struct {
 	// sharedFailureTime is when both revisions first failed together. Unset if they never have.
 	// +optional
 	SharedFailureTime *metav1.Time `json:"sharedFailureTime,omitempty"`
-	// previousFailureTime is since when the previous revision fails. Unset once it has recovered.
+	// previousFailureTime is when the previous revision began to fail. Unset once it has recovered.
 	// +optional
 	PreviousFailureTime *metav1.Time `json:"previousFailureTime,omitempty"`
 	// previousFailedFirst is true if that failure began before the switch, or long before the active revision's. Unset while undecided.

@@ -29,7 +29,7 @@ type InPlaceStatus struct {
 	// message says what is wrong. Unset if nothing is.
 	// +optional
 	Message string `json:"message,omitempty"`
-	// written identifies what the operator last wrote, and what admission made of it. Unset until the
+	// written identifies what the operator last wrote, and how admission mutated it. Unset until the
 	// object has the content of the active revision.
 	Written string `json:"written,omitempty" status:"internal"`
 	// failedBefore is true if the workload already failed before the promotion. Its failure then

@@ -12,9 +12,9 @@ import (
 // Labels and annotations of the operator. The admission policies in config/policy guard
 // each of them.
 const (
-	// ReleaseLabel is the name of the Release that an object belongs to. It is on the
-	// Deployments, their Pods and the Services, and in every selector. It is also on
-	// the copies of ConfigMaps and Secrets, and on the Jobs of checks and their Pods.
+	// ReleaseLabel is the name of the Release that an object belongs to. It is on the Deployments,
+	// their Pods and the Services, and in every selector. It is also on the snapshots of ConfigMaps
+	// and Secrets, and on the Jobs of checks and their Pods.
 	ReleaseLabel = "countersign.dev/release"
 	// TemplateOfLabel, on the Deployment or CronJob in spec.workloads, is the name of the Release. The
 	// object stays paused or suspended while it has the label.
@@ -28,9 +28,9 @@ const (
 	// RevisionLabel identifies the revision that a Deployment and its Pods were created
 	// from (32 hex digits).
 	RevisionLabel = "countersign.dev/revision"
-	// FirstPodSuffix ends the RevisionLabel of a Pod that shows which images the tags of a spec
-	// stand for. Anybody who can push to a registry can move a tag, and Pods that start later would
-	// run an image that nobody approved. No candidate has this revision, so the Pod never gets traffic.
+	// FirstPodSuffix ends the RevisionLabel of a Pod that resolves the image tags of a spec to digests.
+	// Anyone who can push to a registry can move a tag, and Pods that start later would run an
+	// unapproved image. No candidate has this revision, so the Pod never gets traffic.
 	FirstPodSuffix = "-first"
 	// RoutableLabel is "true" on the Pods of both colors. A Service selects it while it
 	// routes to both (spec.overlapSeconds).
@@ -45,14 +45,14 @@ const (
 	// RestartsAnnotation, on the Pod template of a Deployment, is the time of the last restart, in microseconds since 1970.
 	// A new value makes Kubernetes replace the Pods. It is not part of the revision.
 	RestartsAnnotation = "countersign.dev/restarts"
-	// WrittenAnnotation, on the Pod template of a Deployment, is when the operator wrote
-	// the template, in microseconds since 1970. Kubernetes derives the names of
-	// ReplicaSets from the template. If people could predict these names, they could use
-	// them up. It is not part of the revision.
+	// WrittenAnnotation, on the Pod template of a Deployment, is when the operator wrote the
+	// template, in microseconds since 1970. Kubernetes derives the names of ReplicaSets from the
+	// template. If users could predict these names, they could occupy them. It is not part of the
+	// revision.
 	WrittenAnnotation = "countersign.dev/written"
 
 	// ApprovedKeysAnnotation, on a Pod, lists the keys of the labels and annotations that its
-	// template has, or reads by name. If the Pod can read them, nobody may change them. It also says
+	// template has, or reads by name. If the Pod can read them, they are immutable. It also says
 	// whether the template mounts all labels or annotations. It is not part of the revision.
 	ApprovedKeysAnnotation = "countersign.dev/approved-keys"
 
@@ -63,11 +63,12 @@ const (
 	// CheckLabel, on a Job and its Pods, is the name of the check that they run. These
 	// Pods have no color.
 	CheckLabel = "countersign.dev/check"
-	// StepLabel, on a Job and its Pods, is the name of the step that they run.
+	// StepLabel, on a Job and its Pods, is the name of the pre-promotion Job that they run.
 	StepLabel = "countersign.dev/step"
-	// PinLabel is "true" on a Job and its Pod that only show which images some tags stand for. That Pod runs no program.
+	// PinLabel is "true" on a Job and its Pod that only resolve image tags to digests. That Pod runs no code.
 	PinLabel = "countersign.dev/pin"
-	// HookLabel is "true" on the Secret in which the operator stores a hook Job, and on a Release whose steps name hooks.
+	// HookLabel is "true" on the Secret in which the operator stores a hook Job, and on a Release whose pre-promotion
+	// Jobs reference hooks.
 	HookLabel = "countersign.dev/hook"
 	// HookAnnotation, on that Secret, describes the hook. On a hook Job, it says that the webhook keeps the Job from starting Pods.
 	HookAnnotation = "countersign.dev/hook"
@@ -80,8 +81,9 @@ const (
 	// ContentHashAnnotation, on an in-place Deployment or CronJob, is the hash of the content that the operator
 	// wrote. It is empty while the operator removes the workload.
 	ContentHashAnnotation = "countersign.dev/content-hash"
-	// JobLabel, on the Pods of a check or step, is the name of the Job. The Job selects its Pods
-	// only by this label: anybody can set the labels by which Kubernetes would select them.
+	// JobLabel, on the Pods of a check or pre-promotion Job, is the name of the Job. The Job
+	// selects its Pods only by this label: any user can set the labels by which Kubernetes would
+	// select them.
 	JobLabel = "countersign.dev/job"
 	// DigestAnnotation, on such a Job, is the digest of the tested revision. On an in-place Deployment or CronJob,
 	// it names the active revision, so that a restore from a backup finds it.
@@ -89,56 +91,57 @@ const (
 	DigestAnnotation  = "countersign.dev/digest"
 	TargetsAnnotation = "countersign.dev/targets"
 
-	// ConfigSourceAnnotation, on the copy of a ConfigMap or Secret, is the name of the
+	// ConfigSourceAnnotation, on the snapshot of a ConfigMap or Secret, is the name of the
 	// original.
 	ConfigSourceAnnotation = "countersign.dev/copy-of"
 
-	// UnusedLabel is on an unused copy of a ConfigMap or Secret that the operator is
-	// about to delete.
+	// UnusedLabel is on an unused snapshot of a ConfigMap or Secret that the operator is about to
+	// delete.
 	UnusedLabel = "countersign.dev/unused"
 
-	// EpochAnnotation, on a Service, is the epoch of the switch that wrote its
-	// selector. It only grows: a write with a smaller or equal epoch is refused.
+	// EpochAnnotation, on a Service, is the epoch of the switch that wrote its selector. It only
+	// grows: a write with a smaller or equal epoch is denied.
 	EpochAnnotation = "countersign.dev/epoch"
 	// AuthorsAnnotation, on a Release, lists the users whose changes since the last
 	// promotion need approval, as a JSON array. Only the webhook can write it.
 	AuthorsAnnotation = "countersign.dev/authors"
-	// AuthorsReceiptAnnotation is the signed receipt for AuthorsAnnotation.
+	// AuthorsReceiptAnnotation is the signature of AuthorsAnnotation.
 	AuthorsReceiptAnnotation = "receipts.countersign.dev/authors"
 	// DeletionsReceiptAnnotation, on a Release, is the signed list of the users who deleted its optional workloads. Only the
 	// webhook can write it. Removing it makes these authors unknown.
 	DeletionsReceiptAnnotation = "receipts.countersign.dev/deletions"
 
-	// GovernedLabel, with the value "true" on a namespace, makes the admission policies guard
-	// its objects, and the webhook record who changes them. Anybody may add it, and only the
-	// operator removes it.
+	// GovernedLabel, with the value "true" on a namespace, makes the admission policies guard its
+	// objects, and the webhook record who changes them. Any user may add it, and only the operator
+	// removes it.
 	//
-	// Version 0.3.0 used another key. If somebody applies this version over it, the API server rejects the CRDs and accepts
-	// the policies. A policy whose paramKind is not served denies all Pods and endpoints, so it must not match those namespaces.
+	// Version 0.3.0 used another key. If a user applies this version over it, the API server rejects the CRDs and accepts the
+	// policies. A policy whose paramKind is not served denies all Pods and endpoints, so it must not match those namespaces.
 	GovernedLabel = "admission.countersign.dev/governed"
-	// ConfigAuthorsAnnotation, on a ConfigMap, Secret or Deployment, is the signed receipt of its
+	// ConfigAuthorsAnnotation, on a ConfigMap, Secret or Deployment, is the signed record of its
 	// changes.
 	ConfigAuthorsAnnotation = "receipts.countersign.dev/config-authors"
 
-	// VotePrefix begins the key of a vote. The rest of the key is the voter's slot.
+	// VotePrefix is the annotation key prefix of an approval or rejection. The rest of the key, its slot, belongs
+	// to one approver.
 	VotePrefix = "approvals.countersign.dev/"
-	// ReceiptPrefix begins the key of the receipt that the webhook writes for a vote in
-	// the same slot.
+	// ReceiptPrefix is the key prefix of the signature that the webhook writes for the vote with
+	// the same key suffix.
 	ReceiptPrefix = "receipts.approvals.countersign.dev/"
-	// CommentPrefix begins the key of a comment on a vote in the same slot.
+	// CommentPrefix is the key prefix of a comment on the vote with the same key suffix.
 	CommentPrefix = "comments.approvals.countersign.dev/"
 
-	// BreakGlassPrefix begins the key of a break-glass request: someone on call promotes the
+	// BreakGlassPrefix is the key prefix of a break-glass request: an on-call engineer promotes the
 	// candidate without the missing approvals. The value is <digest>;<ticket>;<reason>.
 	BreakGlassPrefix = "break-glass.countersign.dev/"
-	// BreakGlassReceiptPrefix begins the key of the receipt that the webhook writes for a
-	// break-glass request in the same slot.
+	// BreakGlassReceiptPrefix is the key prefix of the signature that the webhook writes for the
+	// break-glass request with the same key suffix.
 	BreakGlassReceiptPrefix = "receipts.break-glass.countersign.dev/"
-	// ReviewPrefix begins the key of a review, in which another person judges a use of
+	// ReviewPrefix is the key prefix of a review, in which another person assesses a use of
 	// break-glass. The value is <id>;<verdict>;<comment>, with the id of that use in
 	// status.breakGlassReviews. The comment is optional, and the id alone means justified.
 	ReviewPrefix = "reviews.countersign.dev/"
-	// ReviewReceiptPrefix begins the key of the receipt for a review in the same slot.
+	// ReviewReceiptPrefix is the key prefix of the signature of the review with the same key suffix.
 	ReviewReceiptPrefix = "receipts.reviews.countersign.dev/"
 
 	// RollbackAnnotation requests an immediate rollback to the previous revision,
@@ -146,19 +149,18 @@ const (
 	// late request cannot affect another one. If the previous revision no longer runs, the
 	// operator starts it in the idle color first. A semicolon and a reason can follow the digest.
 	RollbackAnnotation = "countersign.dev/rollback"
-	// ReinstateAnnotation requests to undo the last rollback without new votes. The value is
-	// status.rolledBack.digest. Only people can set it, once for each promotion.
+	// ReinstateAnnotation reinstates the rolled-back revision without new approvals. The value is
+	// status.rolledBack.digest. Only human users can set it, once for each promotion.
 	ReinstateAnnotation = "countersign.dev/reinstate"
 	// EndObservationAnnotation requests to end the observation, so that a waiting candidate starts now. The value is
-	// status.active.digest, a slash, and status.active.epoch. Only people can set it.
+	// status.active.digest, a slash, and status.active.epoch. Only human users can set it.
 	EndObservationAnnotation = "countersign.dev/end-observation"
-	// LeaveAnnotation, with the value "true", makes the deletion of the Release give the
-	// application to its team, without any protection. Only a person who may delete the
+	// LeaveAnnotation, with the value "true", makes the deletion of the Release hand the
+	// application back to its team, without any protection. Only a person who may delete the
 	// Release can set it.
 	LeaveAnnotation = "countersign.dev/leave"
-	// AbortAnnotation requests to abort the candidate, and RetryAnnotation to retry one
-	// that was halted. The value is the digest of the candidate or, before it has one,
-	// its revision number.
+	// AbortAnnotation requests to abort the candidate, and RetryAnnotation to retry one that has
+	// stopped. The value is the digest of the candidate or, before it has one, its revision number.
 	AbortAnnotation = "countersign.dev/abort"
 	RetryAnnotation = "countersign.dev/retry"
 	// RestartAnnotation requests a restart of the Pods of the active revision. The
@@ -219,29 +221,29 @@ func (c Color) Other() Color {
 // in spec.workloads.
 const ChangeCauseAnnotation = "kubernetes.io/change-cause"
 
-// PreviewURLAnnotation is the address at which people can try the candidate. The web page links to it. It belongs
-// in the Pod template, so that approvers see each change of it, and its author.
+// PreviewURLAnnotation is the URL at which users can test the candidate. The web UI links to it. It belongs in
+// the Pod template, so that approvers see each change of it, and its author.
 const PreviewURLAnnotation = "preview.countersign.dev/url"
 
-// maxSiteLength is the limit for the address of the web pages, so that the address of each page fits into status.url.
+// maxSiteLength limits the web UI's base URL, so that the URL of each page fits into status.url.
 const maxSiteLength = 300
 
-// ParseSite validates the address of the web pages, and removes a final slash.
+// ParseSite validates the web UI's base URL, and removes a trailing slash.
 func ParseSite(text string) (string, error) {
 	text = strings.TrimSuffix(text, "/")
 	if !isHTTPSOrigin(text) || len(text) > maxSiteLength {
-		return "", errors.New("write an address with https and without a path, such as https://countersign.example.com")
+		return "", errors.New("use an https URL without a path, such as https://countersign.example.com")
 	}
 	return text, nil
 }
 
-// isHTTPSOrigin reports whether an address has only the scheme https, a host and an optional port.
+// isHTTPSOrigin reports whether a URL has only the scheme https, a host and an optional port.
 func isHTTPSOrigin(address string) bool {
 	parsed, err := url.Parse(address)
 	return err == nil && parsed.Host != "" && address == "https://"+parsed.Host
 }
 
-// PageURL returns the address of the Release's page on a site. It is empty if site is empty.
+// PageURL returns the Release's URL in the web UI. It is empty if site is empty.
 func (r *Release) PageURL(site string) string {
 	if site == "" {
 		return ""

@@ -13,12 +13,12 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 )
 
-// PrePromotionJob is a task that runs once for each revision, after the approval and before the switch. An example is
-// the migration of a database. It must be safe to repeat, because Kubernetes can start a Pod twice.
-// +kubebuilder:validation:XValidation:rule="[has(self.command) || has(self.args), has(self.job) && has(self.job.template), has(self.jobRef)].exists_one(is, is)",message="a step needs either command or args, which run in the Pod template of a workload, or jobRef, which names a Job of your chart, or job.template"
+// PrePromotionJob is a Job that runs once for each revision, after the approval and before the switch. An example is
+// a database migration. It must be idempotent, because Kubernetes can start a Pod twice.
+// +kubebuilder:validation:XValidation:rule="[has(self.command) || has(self.args), has(self.job) && has(self.job.template), has(self.jobRef)].exists_one(is, is)",message="a pre-promotion Job needs either command or args, which run in a workload's Pod template, or jobRef, which names your chart's Job, or job.template"
 // +kubebuilder:validation:XValidation:rule="has(self.command) || has(self.args) || !has(self.workload) && !has(self.container) && !has(self.skipInitContainers)",message="workload, container and skipInitContainers need command or args: remove them, or remove job.template and jobRef"
 type PrePromotionJob struct {
-	// name identifies the step among the others.
+	// name is the pre-promotion Job's unique name.
 	// +required
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=40
@@ -29,8 +29,8 @@ type PrePromotionJob struct {
 	// +optional
 	JobRef *HookRef `json:"jobRef,omitempty"`
 
-	// command replaces the command and the arguments of a container in the Pod template of a workload. So the step has
-	// the image, the configuration and the init containers of each revision. If unset, the container keeps its command.
+	// command replaces the command and arguments of a container in a workload's Pod template. So the Job has the image,
+	// configuration and init containers of each revision. If unset, the container keeps its command.
 	// +optional
 	// +listType=atomic
 	// +kubebuilder:validation:MinItems=1
@@ -58,14 +58,14 @@ type PrePromotionJob struct {
 	// +kubebuilder:validation:items:MaxLength=63
 	SkipInitContainers []string `json:"skipInitContainers,omitempty"`
 
-	// job has the limits of the Job, and its Pod template if the step has neither command nor args. If unset, the limits have their defaults.
+	// job sets the Job's limits, and its Pod template if neither command nor args is set. If unset, the default limits apply.
 	// +optional
 	Job JobSpec `json:"job,omitzero"`
 }
 
 // HookRef names a Job of the application's manifests.
 type HookRef struct {
-	// name is the name of the Job. If the end of that name changes with each upgrade, write a star for it, as in shop-migrate-*.
+	// name is the name of the Job. If its suffix changes with each upgrade, use a wildcard, as in shop-migrate-*.
 	// +required
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=63
@@ -89,7 +89,7 @@ func (r *HookRef) Matches(job string) bool {
 // Source identifies the hook among the sources of a revision.
 func (r *HookRef) Source() ConfigRef { return ConfigRef{Kind: JobKind, Name: r.Name} }
 
-// HookSteps returns the steps that name a hook.
+// HookSteps returns the pre-promotion Jobs that reference a hook.
 func (s *ReleaseSpec) HookSteps() []PrePromotionJob {
 	return slices.DeleteFunc(slices.Clone(s.PrePromotionJobs), func(step PrePromotionJob) bool { return step.JobRef == nil })
 }
@@ -102,10 +102,10 @@ func (s *ReleaseSpec) HookChecks() []Check {
 	return slices.DeleteFunc(slices.Clone(s.Checks.PostPromotion), func(check Check) bool { return check.JobRef == nil })
 }
 
-// MaxHooks is how many steps and checks of a Release can name a hook.
+// MaxHooks is how many pre-promotion Jobs and checks of a Release can name a hook.
 const MaxHooks = 8
 
-// HookUse is a step or a check that names a hook.
+// HookUse is a pre-promotion Job or a check that names a hook.
 // +kubebuilder:object:generate=false
 type HookUse struct {
 	Name    string
@@ -113,15 +113,15 @@ type HookUse struct {
 	IsCheck bool
 }
 
-// String returns, for example, "step migrate".
+// String returns, for example, "pre-promotion Job migrate".
 func (u HookUse) String() string {
 	if u.IsCheck {
 		return "check " + u.Name
 	}
-	return "step " + u.Name
+	return "pre-promotion Job " + u.Name
 }
 
-// HookUses returns the steps that name a hook, and then the checks that do.
+// HookUses returns the pre-promotion Jobs that name a hook, and then the checks that do.
 func (s *ReleaseSpec) HookUses() (uses []HookUse) {
 	for _, step := range s.HookSteps() {
 		uses = append(uses, HookUse{Name: step.Name, JobRef: step.JobRef})
@@ -132,7 +132,7 @@ func (s *ReleaseSpec) HookUses() (uses []HookUse) {
 	return uses
 }
 
-// UseOfHook returns the first step or check that names a Job, or nil.
+// UseOfHook returns the first pre-promotion Job or check that names a Job, or nil.
 func (s *ReleaseSpec) UseOfHook(job string) *HookUse {
 	for _, use := range s.HookUses() {
 		if use.JobRef.Matches(job) {
@@ -142,18 +142,18 @@ func (s *ReleaseSpec) UseOfHook(job string) *HookUse {
 	return nil
 }
 
-// JobSpec is the Job of a step. The step succeeds if the containers of its template succeed. Injected
-// sidecars do not count.
+// JobSpec configures a pre-promotion Job, which succeeds if the containers of its template succeed.
+// Injected sidecars do not count.
 type JobSpec struct {
-	// template is the PodTemplateSpec of the Job, with at most 32 KiB. restartPolicy can be Never (the
-	// default) or OnFailure. Its containers get the same environment variables as those of a check.
-	// Approvals also cover the ConfigMaps and Secrets that the template refers to. Unknown fields are rejected.
-	// If unset, the step needs command or args.
+	// template is the PodTemplateSpec of the Job, up to 32 KiB. restartPolicy can be Never (the default) or
+	// OnFailure. Its containers get the same environment variables as those of a check. Approvals also cover
+	// the ConfigMaps and Secrets that the template refers to. Unknown fields are rejected. If unset, set
+	// command or args.
 	// +optional
 	// +kubebuilder:pruning:PreserveUnknownFields
 	Template runtime.RawExtension `json:"template,omitzero"`
-	// timeoutSeconds is the number of seconds in which the Job must complete, including all retries.
-	// After that, Kubernetes stops the Job and the step fails. If unset, the step has no deadline.
+	// timeoutSeconds is the Job's deadline in seconds, including all retries. After that, Kubernetes
+	// terminates the Job and it fails. If unset, there is no deadline.
 	// +optional
 	// +kubebuilder:validation:Minimum=5
 	TimeoutSeconds int32 `json:"timeoutSeconds,omitempty"`
@@ -171,22 +171,22 @@ type JobSpec struct {
 	TTLSecondsAfterFinished int32 `json:"ttlSecondsAfterFinished,omitempty"`
 }
 
-// IsCommand reports whether the step runs in the Pod template of a workload.
+// IsCommand reports whether the pre-promotion Job runs in the Pod template of a workload.
 func (s *PrePromotionJob) IsCommand() bool { return len(s.Command)+len(s.Args) > 0 }
 
-// Fields returns the same memory as a JobCheck, for code that treats the Jobs of checks and steps alike. The two
-// types differ only in their defaults and limits.
+// Fields returns the same memory as a JobCheck, for code that treats check Jobs and pre-promotion Jobs alike.
+// The two types differ only in their defaults and limits.
 func (j *JobSpec) Fields() *JobCheck { return (*JobCheck)(j) }
 
 // PodTemplate decodes the template of the Job.
 func (j *JobSpec) PodTemplate() (corev1.PodTemplateSpec, error) { return j.Fields().PodTemplate() }
 
-// JobState is the result of a step.
+// JobState is the result of a pre-promotion Job.
 type JobState string
 
 // Values of JobState.
 const (
-	// JobPending: the step has not started. Its Job is suspended, or does not exist yet.
+	// JobPending: the Job has not started. It is suspended, or does not exist yet.
 	JobPending JobState = "Pending"
 	// JobRunning: the operator has recorded the start, and the Job has not finished.
 	JobRunning JobState = "Running"
@@ -198,29 +198,30 @@ const (
 	JobUnknown JobState = "Unknown"
 )
 
-// PrePromotionJobStatus is a step that the operator has begun.
+// PrePromotionJobStatus is the status of a pre-promotion Job that the operator has begun.
 type PrePromotionJobStatus struct {
-	// name is the name of the step.
+	// name is the name in spec.prePromotionJobs.
 	Name string `json:"name"`
-	// digest identifies the revision that the step belongs to.
+	// digest identifies the revision that the Job belongs to.
 	Digest string `json:"digest"`
 	// state is Pending, Running, Succeeded, Failed or Unknown.
 	State JobState `json:"state"`
-	// job is the Job that runs the step.
+	// job is the Kubernetes Job.
 	Job JobStatus `json:"job"`
 	// irreversible is the approved value of spec.irreversible.
 	Irreversible bool `json:"irreversible,omitempty" status:"internal"`
-	// message says why the step failed, with its last log lines, or what it waits for.
+	// message says why the Job failed, with its last log lines, or what it waits for.
 	// +optional
 	Message string `json:"message,omitempty"`
-	// startTime is when the operator recorded the start, or when the step became Pending.
+	// startTime is when the operator recorded the start, or when the Job became Pending.
 	StartTime metav1.Time `json:"startTime"`
-	// completionTime is when the operator saw the result. Unset while the step runs.
+	// completionTime is when the operator saw the result. Unset while the Job runs.
 	// +optional
 	CompletionTime *metav1.Time `json:"completionTime,omitempty"`
 }
 
-// StepJobs returns the Jobs of the steps that have their own template, each with the path of its field in a Release.
+// StepJobs returns the pre-promotion Jobs that have their own template, each with the path of its field in a
+// Release.
 func (s *ReleaseSpec) StepJobs() iter.Seq2[string, *JobCheck] {
 	return func(yield func(string, *JobCheck) bool) {
 		for i := range s.PrePromotionJobs {

@@ -3,20 +3,19 @@
 
 package v1alpha2
 
-// TrustedAutomation is a program that may do certain things without an approval.
+// TrustedAutomation is a service account or other user that may perform specific actions without approval.
 type TrustedAutomation struct {
-	// user is the exact name that the API server uses for the program, for example
-	// system:serviceaccount:cert-manager:cert-manager. Anybody who can run Pods with this
+	// user is the exact Kubernetes username, for example
+	// system:serviceaccount:cert-manager:cert-manager. Anyone who can run Pods with this
 	// ServiceAccount is trusted as well.
 	// +required
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=253
 	// +kubebuilder:validation:XValidation:rule="!self.contains('*')",message="write one exact user, for example system:serviceaccount:cert-manager:cert-manager"
 	User string `json:"user"`
-	// may lists what the program may do. RotateSecrets changes the values of Secrets that
-	// people approved as rotating. RestartPods replaces Pods, and changes nothing in them.
-	// ResizePods changes the CPU and memory of running Pods. RestoreBackups restores a
-	// Release from a backup.
+	// may lists the permitted actions. RotateSecrets changes the values of Secrets that were
+	// approved as rotating. RestartPods replaces Pods, and changes nothing in them. ResizePods
+	// changes the CPU and memory of running Pods. RestoreBackups restores a Release from a backup.
 	// +required
 	// +listType=set
 	// +kubebuilder:validation:MinItems=1
@@ -24,7 +23,7 @@ type TrustedAutomation struct {
 	May []AutomationAction `json:"may"`
 }
 
-// AutomationAction is something that a trusted program may do.
+// AutomationAction is an action that trusted automation may perform.
 // +kubebuilder:validation:Enum=RotateSecrets;RestartPods;ResizePods;RestoreBackups
 type AutomationAction string
 
@@ -36,12 +35,12 @@ const (
 	RestoreBackups AutomationAction = "RestoreBackups"
 )
 
-// Annotations with which the operator follows trusted programs.
+// Annotations with which the operator tracks changes by trusted automation.
 const (
-	// RotationAnnotation, on the copy of a Secret that rotates, proves that its data is the
+	// RotationAnnotation, on the snapshot of a Secret that rotates, proves that its data is the
 	// approved data with the rotations since.
 	RotationAnnotation = "countersign.dev/rotation"
-	// RestartRequestAnnotation, on a Deployment, is the last request to restart its Pods.
-	// The webhook writes it in place of the change that a program made to the template.
+	// RestartRequestAnnotation, on a Deployment, is the last request to restart its Pods. The
+	// webhook writes it in place of the change that a controller made to the template.
 	RestartRequestAnnotation = "countersign.dev/restart-request"
 )

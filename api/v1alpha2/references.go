@@ -14,6 +14,6 @@ const SuspendedAtAnnotation = "countersign.dev/suspended-at-generation"
 // PausedByAnnotation names the deleted Release that has left a Deployment paused, or a CronJob suspended.
 const PausedByAnnotation = "countersign.dev/paused-by"
 
-// RunAnnotation on the CronJob in spec.workloads asks the operator to run the approved Job once. Its value is the current time,
+// RunAnnotation on the CronJob in spec.workloads makes the operator run the approved Job once. Its value is the current time,
 // in seconds since 1970.
 const RunAnnotation = "countersign.dev/run"

@@ -5,12 +5,12 @@ package v1alpha2
 
 import "time"
 
-// MayBeReinstated reports whether the time to undo the rollback is still running. It is false for nil.
+// MayBeReinstated reports whether the deadline to reinstate the revision has not passed. It is false for nil.
 func (r *RolledBackStatus) MayBeReinstated(now time.Time) bool {
 	return r != nil && r.ReinstateDeadline != nil && now.Before(r.ReinstateDeadline.Time)
 }
 
-// WhyNotReinstatable says why people cannot request to undo the last rollback now, and what to do instead. It
+// WhyNotReinstatable says why users cannot reinstate the rolled-back revision now, and what to do instead. It
 // is empty if they can.
 //
 //guard:i6

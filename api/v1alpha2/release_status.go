@@ -14,9 +14,9 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 )
 
-// ReleaseStatus is the state of a Release that the operator observed and recorded.
-// The API server checks each field of a schema at each write. So the inner fields of some lists have none,
-// and only the API reference (docs/reference/api.md) describes them.
+// ReleaseStatus is the state of a Release that the operator observed and recorded. The API server
+// validates every schema field on every write. So the items of some lists have no schema, and only the API
+// reference (docs/reference/api.md) describes them.
 // +structType=atomic
 type ReleaseStatus struct {
 	// observedGeneration is the generation of the spec that this status describes.
@@ -33,18 +33,18 @@ type ReleaseStatus struct {
 	// uid is the UID of the Release for which the operator wrote this status. The operator
 	// ignores the revisions in a status with another UID, because it comes from a backup.
 	UID string `json:"uid,omitempty" status:"internal"`
-	// conditions describe the state of the Release, for people and tools.
+	// conditions describe the state of the Release.
 	// +optional
 	// +listType=map
 	// +listMapKey=type
 	// +kubebuilder:validation:MaxItems=16
 	Conditions []metav1.Condition `json:"conditions,omitempty"`
-	// phase summarizes the progress of the newest revision, for people. Tools should
-	// use the conditions.
+	// phase summarizes the progress of the newest revision, for display. Scripts should use the
+	// conditions.
 	// +optional
 	Phase Phase `json:"phase,omitempty"`
-	// activeVersion names the active revision, for people: its image tag, or else its revision number. If another
-	// revision has the same tag, the name has both. Unset without an active revision.
+	// activeVersion names the active revision, for display: its image tag, or else its revision number. If
+	// another revision has the same tag, the name has both. Unset without an active revision.
 	// +optional
 	// +kubebuilder:validation:MaxLength=128
 	ActiveVersion string `json:"activeVersion,omitempty"`
@@ -64,13 +64,13 @@ type ReleaseStatus struct {
 	// +optional
 	// +kubebuilder:validation:MaxLength=256
 	WaitingFor string `json:"waitingFor,omitempty"`
-	// waitingReason is for tools: the reason of the condition Ready, while the Release waits for
+	// waitingReason is for scripts: the Ready condition's reason, while the Release waits for
 	// something. Unset if it waits for nothing. A field selector can test it.
 	// +optional
 	// +kubebuilder:validation:MaxLength=64
 	WaitingReason string `json:"waitingReason,omitempty"`
-	// blockers lists everything that the candidate still waits for, in the order in which it gets past them. The plugin
-	// and the web pages show this list. Unset without a candidate.
+	// blockers lists everything that blocks the candidate, in the order in which it clears. The kubectl plugin and the
+	// web UI show this list. Unset without a candidate.
 	Blockers Blockers `json:"blockers,omitempty" status:"internal"`
 
 	// review has what an approver needs to decide with kubectl alone. Unset unless the phase is AwaitingApproval.
@@ -88,12 +88,12 @@ type ReleaseStatus struct {
 	// +kubebuilder:validation:items:MaxLength=512
 	Warnings []string `json:"warnings,omitempty"`
 
-	// url is the web page of the Release. Unset if the installation has no web pages.
+	// url links to the Release in the web UI. Unset if the web UI is disabled.
 	// +optional
 	// +kubebuilder:validation:MaxLength=512
 	URL string `json:"url,omitempty"`
 	// operatorVersion is the version of the operator that wrote this status, such as v0.1.0. The plugin warns if its
-	// own version does not fit. Unset until the operator has seen the Release.
+	// own version is incompatible. Unset until the operator has seen the Release.
 	// +optional
 	// +kubebuilder:validation:MaxLength=64
 	OperatorVersion string `json:"operatorVersion,omitempty"`
@@ -105,9 +105,9 @@ type ReleaseStatus struct {
 	// +kubebuilder:validation:MaxLength=256
 	Selector string `json:"selector,omitempty"`
 
-	// revisionNumber is the last number that a candidate got.
+	// revisionNumber is the last number given to a candidate.
 	RevisionNumber int64 `json:"revisionNumber,omitempty" status:"internal"`
-	// epoch is the last number that a switch got.
+	// epoch is the last number given to a switch.
 	Epoch int64 `json:"epoch,omitempty" status:"internal"`
 	// active is the revision to which traffic was last switched. Unset until the first
 	// switch.
@@ -120,7 +120,7 @@ type ReleaseStatus struct {
 	// promotion.
 	// +optional
 	RolledBack *RolledBackStatus `json:"rolledBack,omitempty"`
-	// rolledBackChanges remembers the changes that were rolled back or withdrawn, latest first. If a
+	// rolledBackChanges records the changes that were rolled back or withdrawn, latest first. If a
 	// candidate repeats one of these changes, the authors of that change are its authors too.
 	RolledBackChanges []AuthoredChange `json:"rolledBackChanges,omitempty" status:"internal"`
 	// setbacks lists the rollbacks, vetoes and failed tests since the last revision that passed its observation, at most 8 of each kind.
@@ -128,12 +128,12 @@ type ReleaseStatus struct {
 	// unlistedServices lists the protected Services that spec.services no longer has. The users who removed them are authors of
 	// each candidate, until a promotion ends the protection.
 	UnlistedServices []UnlistedService `json:"unlistedServices,omitempty" status:"internal"`
-	// usedCauses identifies the annotations kubernetes.io/change-cause that belong to a
-	// promoted revision. The next candidate does not get them as its cause.
+	// usedCauses identifies the kubernetes.io/change-cause annotations that belong to a promoted
+	// revision. The next candidate does not get them as its cause.
 	UsedCauses []string `json:"usedCauses,omitempty" status:"internal"`
 
-	// usedHooks identifies the last hooks that a revision has taken. A rollback with Helm sends no hooks, so these stay
-	// in the namespace, and must not make a new candidate.
+	// usedHooks identifies the last hooks that a revision has taken. A Helm rollback applies no hooks, so these stay in
+	// the namespace, and must not create a new candidate.
 	UsedHooks string `json:"usedHooks,omitempty" status:"internal"`
 
 	// unmanagedWorkloads lists the objects of the same chart or application that no approval covers, such as a StatefulSet or an Ingress.
@@ -145,8 +145,8 @@ type ReleaseStatus struct {
 	// injectedConfig lists the ConfigMaps and Secrets of the same chart or application that a mutating webhook has added to the Pods.
 	// No approval covers them.
 	InjectedConfig []ConfigRef `json:"injectedConfig,omitempty" status:"internal"`
-	// adoptedDigest is the digest of the revision that the objects in spec.workloads ran when the Release
-	// arrived. Unset if they ran nothing, and after the first promotion.
+	// adoptedDigest is the digest of the revision that the objects in spec.workloads ran when they were
+	// adopted. Unset if they ran nothing, and after the first promotion.
 	AdoptedDigest string `json:"adoptedDigest,omitempty" status:"internal"`
 
 	// adopted describes the Pods that the blue/green workloads ran before the
@@ -162,7 +162,7 @@ type ReleaseStatus struct {
 	Candidate *CandidateStatus `json:"candidate,omitempty"`
 	// switch is the switch in progress or the last one.
 	Switch *SwitchStatus `json:"switch,omitempty" status:"internal"`
-	// votes lists every vote on the Release, and why it counts or not.
+	// votes lists every approval and rejection, and why it counts or not.
 	// +optional
 	Votes []VoteStatus `json:"votes,omitempty"`
 	// rejected maps the digest of each rejected candidate since the last promotion to its
@@ -175,8 +175,8 @@ type ReleaseStatus struct {
 	// checks lists the latest results of the checks.
 	// +optional
 	Checks []CheckStatus `json:"checks,omitempty"`
-	// preconditions lists what each precondition of the policies says about the candidate. Unset without a candidate that
-	// can continue.
+	// preconditions lists the result of each policy precondition for the candidate. Unset without a candidate that can
+	// continue.
 	// +optional
 	// +listType=atomic
 	Preconditions []PreconditionStatus `json:"preconditions,omitempty"`
@@ -187,7 +187,7 @@ type ReleaseStatus struct {
 	// +kubebuilder:pruning:PreserveUnknownFields
 	// +kubebuilder:validation:Type=object
 	PassedImages map[string]PassedImage `json:"passedImages,omitempty"`
-	// prePromotionJobs lists the steps that the operator started for the latest revision that ran any.
+	// prePromotionJobs lists the Jobs that the operator started for the latest revision that ran any.
 	// +optional
 	PrePromotionJobs []PrePromotionJobStatus `json:"prePromotionJobs,omitempty"`
 	// inPlaceWorkloads describes the in-place workloads of the active revision.
@@ -203,8 +203,8 @@ type ReleaseStatus struct {
 	// +listType=atomic
 	// +kubebuilder:validation:MaxItems=64
 	OutdatedSecrets []string `json:"outdatedSecrets,omitempty"`
-	// requiredObjects lists what the active and the previous revision need to start a Pod, and what the
-	// operator does not copy: ServiceAccounts, PersistentVolumeClaims, pull Secrets and live configuration.
+	// requiredObjects lists the objects without a snapshot that the active and previous revisions need to
+	// start a Pod: ServiceAccounts, PersistentVolumeClaims, pull Secrets and live configuration.
 	// +optional
 	// +listType=atomic
 	// +kubebuilder:validation:MaxItems=64
@@ -214,8 +214,8 @@ type ReleaseStatus struct {
 	// formerReplicas has the last size of each workload that a switch has removed, by its name. If a rollback
 	// restores the workload, it gets this size again.
 	FormerReplicas map[string]int32 `json:"formerReplicas,omitempty" status:"internal"`
-	// unrecorded lists the records that the operator still has to store as AuditRecords, earliest
-	// first. Each has the format of the archive. Promotions wait for them. Usually unset.
+	// unrecorded lists the audit events not yet stored as AuditRecords, earliest first. Each has
+	// the archive format. Promotions wait for them. Usually unset.
 	Unrecorded []runtime.RawExtension `json:"unrecorded,omitempty" status:"internal"`
 	// serviceUIDs has the UID of each Service of the active revision, by its name. If a Service
 	// loses its UID, the operator writes an AuditRecord. Unset without an active revision.
@@ -248,7 +248,7 @@ const (
 	PhaseTesting Phase = "Testing"
 	// PhaseAwaitingApproval: the candidate needs approvals. It is tested, unless it starts after its approval.
 	PhaseAwaitingApproval Phase = "AwaitingApproval"
-	// PhaseRunningJobs: the candidate is approved, and one of its steps runs.
+	// PhaseRunningJobs: the candidate is approved, and a pre-promotion Job runs.
 	PhaseRunningJobs Phase = "RunningJobs"
 	// PhasePromoting: the decision is recorded, and traffic moves to the candidate.
 	PhasePromoting Phase = "Promoting"
@@ -307,9 +307,9 @@ type RevisionStatus struct {
 	Config []ConfigSnapshot `json:"config,omitempty" status:"internal"`
 	// templateHash identifies the Pod templates of the blue/green Deployments. Empty if there are none.
 	TemplateHash string `json:"templateHash" status:"internal"`
-	// images lists the images that the spec names by tag, each with the digest that a
-	// node has pulled (example.com/app:v2@sha256:...). All Pods run these digests, even
-	// if someone moves the tag. An image that was imported into the node has no digest.
+	// images lists the images that the spec references by tag, each with the digest that a node has
+	// pulled (example.com/app:v2@sha256:...). All Pods run these digests, even if the tag moves. An
+	// image that was imported into the node has no digest.
 	// +optional
 	Images []string `json:"images,omitempty"`
 	// revisionNumber is the number of the revision, which the digest covers.
@@ -322,7 +322,8 @@ type RevisionStatus struct {
 	// hasUnknownAuthor is true if the author of one of these changes is unknown.
 	HasUnknownAuthor bool `json:"hasUnknownAuthor,omitempty" status:"internal"`
 
-	// objectUIDs identifies the objects from which the revision took its content. Somebody has created each other object again.
+	// objectUIDs identifies the objects from which the revision took its content. An object with another UID has been
+	// recreated.
 	ObjectUIDs []string `json:"objectUIDs,omitempty" status:"internal"`
 
 	// selectorHashes identifies the selector in each Service's manifest at the promotion, by Service name.
@@ -331,27 +332,25 @@ type RevisionStatus struct {
 	// commits has the latest attested change of each image (NAME@sha256:...), and of the manifests. The
 	// changes of the next candidate begin there.
 	Commits map[string]string `json:"commits,omitempty" status:"internal"`
-	// commitsBeforeReturn are the commits that the revision had in a deleted Release. A precondition asks about the tickets of
+	// commitsBeforeReturn are the commits that the revision had in a deleted Release. A precondition queries the tickets of
 	// all later commits. Unset unless the Release has returned.
 	CommitsBeforeReturn []string `json:"commitsBeforeReturn,omitempty" status:"internal"`
 	// origins has the Git repository and the paths of these commits. It lacks an image or manifests
 	// that this revision had no attestation for. Code reviews count only for changes from the same origin.
 	Origins map[string]string `json:"origins,omitempty" status:"internal"`
-	// approvers lists the people whose votes or code reviews counted when the revision was
-	// promoted. The list stays the same while the revision is active, and after a
-	// rollback to it.
+	// approvers lists the users whose approvals or code reviews counted when the revision was
+	// promoted. The list stays the same while the revision is active, and after a rollback to it.
 	Approvers []string `json:"approvers,omitempty" status:"internal"`
 	// breakGlassID identifies the use of break-glass that promoted the revision. Unset if it had
 	// all approvals.
 	BreakGlassID string `json:"breakGlassID,omitempty" status:"internal"`
 	// services lists the Services that route to the revision.
 	Services []RoutedService `json:"services,omitempty" status:"internal"`
-	// removedServices lists those of these Services that the approved spec has removed.
-	// They route to the active revision until somebody deletes them.
+	// removedServices lists those of these Services that the approved spec has removed. They route
+	// to the active revision until they are deleted.
 	RemovedServices []string `json:"removedServices,omitempty" status:"internal"`
-	// portHashes has a hash of the ports with which the operator routed each of these Services. If somebody
-	// deletes a Service and creates it again, the operator routes it only with the same
-	// ports.
+	// portHashes has a hash of the ports with which the operator routed each of these Services. If a
+	// Service is recreated, the operator routes it only with the same ports.
 	PortHashes map[string]string `json:"portHashes,omitempty" status:"internal"`
 	// replacedPorts lists the ports that Services had before the switch to the revision
 	// changed them. A rollback restores them.
@@ -423,7 +422,7 @@ type ActiveStatus struct {
 	CompletionTime *metav1.Time `json:"completionTime,omitempty"`
 	// endedEarly is true if the observation ended without a result, because a newer revision was waiting.
 	EndedEarly bool `json:"endedEarly,omitempty" status:"internal"`
-	// endedBy is the person who ended the observation, so that a newer revision could start. Unset otherwise.
+	// endedBy is the user who ended the observation, so that a newer revision could start. Unset otherwise.
 	// +optional
 	EndedBy string `json:"endedBy,omitempty"`
 	// idleColor is Lent if a candidate has taken the color of the previous revision, while this revision had no Pods to observe.
@@ -438,8 +437,8 @@ type ActiveStatus struct {
 	// servicesToReclaim lists the Services of a restored revision that the rolled-back one had removed, with their approved ports.
 	ServicesToReclaim []RoutedService `json:"servicesToReclaim,omitempty" status:"internal"`
 
-	// restored is true if a person made the revision active again by undoing its rollback.
-	// Nobody can undo another rollback of it.
+	// restored is true if a user reinstated the revision after a rollback. It cannot be reinstated
+	// again.
 	Restored bool `json:"restored,omitempty" status:"internal"`
 	// observedSeconds is the number of seconds for which the operator saw the revision healthy.
 	// The operator updates it in the middle of the observation, and at its end. A failure resets it to 0.
@@ -484,12 +483,12 @@ const (
 	IdleColorReclaimed IdleColorState = "Reclaimed"
 )
 
-// ShortageStatus is a lack of room for the active Pods. The operator scales the idle color down
+// ShortageStatus is a lack of capacity for the active Pods. The operator scales the idle color down
 // for a while, so that they can take its place.
 type ShortageStatus struct {
 	// startTime is when the shortage began, or last became worse.
 	StartTime metav1.Time `json:"startTime"`
-	// pods is the largest number of active Pods that have had room since then.
+	// pods is the largest number of active Pods that have had capacity since then.
 	Pods int32 `json:"pods"`
 	// idleReplicas is the largest number of Pods that the idle color may have now. Unset
 	// if there is no limit.
@@ -522,23 +521,22 @@ type RolledBackStatus struct {
 	// evidence says why the revision was rolled back, and which Pods ran it.
 	// +optional
 	Evidence RollbackEvidence `json:"evidence,omitzero"`
-	// requested is true if somebody requested the rollback. Unset for an automatic rollback.
+	// requested is true if a user requested the rollback. Unset for an automatic rollback.
 	Requested bool `json:"requested,omitempty" status:"internal"`
-	// reinstateDeadline is until when a person can undo the rollback with the annotation
-	// countersign.dev/reinstate. Unset if nobody can.
+	// reinstateDeadline is the deadline to reinstate the revision with the annotation
+	// countersign.dev/reinstate. Unset if that is not possible.
 	// +optional
 	ReinstateDeadline *metav1.Time `json:"reinstateDeadline,omitempty"`
-	// vetoedBy is a person who has vetoed the revision since the rollback. Nobody can undo the rollback then.
+	// vetoedBy is a user who has vetoed the revision since the rollback. It then cannot be reinstated.
 	VetoedBy string `json:"vetoedBy,omitempty" status:"internal"`
 
-	// askedBy is the person whose request to undo the rollback is in progress. Unset if
-	// there is none.
+	// askedBy is the user whose reinstate request is in progress. Unset if there is none.
 	// +optional
 	AskedBy string `json:"askedBy,omitempty"`
 }
 
-// RollbackEvidence is what the operator saw when it began a rollback. The Pods end soon afterward, but people can search
-// their log system for these names.
+// RollbackEvidence is what the operator saw when it began a rollback. The Pods terminate soon afterward, but users can
+// search their logs for these names.
 type RollbackEvidence struct {
 	// message says what failed, or who requested the rollback.
 	// +optional
@@ -546,7 +544,7 @@ type RollbackEvidence struct {
 	// check is the name of the check that failed. Unset if the rollback had another cause.
 	// +optional
 	Check string `json:"check,omitempty"`
-	// allPodsFailed is true if no Pod of the revision gave good answers.
+	// allPodsFailed is true if no Pod of the revision responded correctly.
 	AllPodsFailed bool `json:"allPodsFailed,omitempty" status:"internal"`
 	// pods names up to 10 Pods of the revision. Those that failed are first.
 	// +optional
@@ -556,7 +554,7 @@ type RollbackEvidence struct {
 	Crash string `json:"crash,omitempty"`
 }
 
-// AuthoredChange is a change that the active revision lacks, with the people who wrote it.
+// AuthoredChange is a change that the active revision lacks, with its authors.
 type AuthoredChange struct {
 	// revisionNumber is the number of the revision that was rolled back with the change. It is 0 if the change was never promoted.
 	RevisionNumber int64 `json:"revisionNumber"`
@@ -569,8 +567,8 @@ type AuthoredChange struct {
 	// +optional
 	HasUnknownAuthor bool `json:"hasUnknownAuthor,omitempty"`
 
-	// fields has a short hash of each changed field, together with its new value. Unset if the status has no room for
-	// them. Each candidate until the next promotion then counts as repeating the change.
+	// fields has a short hash of each changed field, together with its new value. Unset if they exceed the status
+	// size limit. Each candidate until the next promotion then counts as repeating the change.
 	// +optional
 	Fields []string `json:"fields,omitempty"`
 }
@@ -677,8 +675,8 @@ func (a *AdoptedStatus) Selector(service string) map[string]string {
 type CandidateStatus struct {
 	// color is the color that runs the candidate.
 	Color Color `json:"color"`
-	// digest identifies everything that an approval covers. People vote on it. Unset
-	// until the operator has applied the candidate to the idle color.
+	// digest identifies everything that an approval covers. Approvals name it. Unset until the
+	// operator has applied the candidate to the idle color.
 	// +optional
 	Digest string `json:"digest,omitempty"`
 	// revisionHash identifies the spec and the configuration that the candidate is created
@@ -695,9 +693,9 @@ type CandidateStatus struct {
 	Config []ConfigSnapshot `json:"config,omitempty"`
 	// templateHash identifies the Pod templates of the blue/green Deployments. Empty if there are none.
 	TemplateHash string `json:"templateHash,omitempty" status:"internal"`
-	// images lists the images that the spec names by tag, each with the digest that a
-	// node has pulled (example.com/app:v2@sha256:...). All Pods run these digests, even
-	// if someone moves the tag. An image that was imported into the node has no digest.
+	// images lists the images that the spec references by tag, each with the digest that a node has
+	// pulled (example.com/app:v2@sha256:...). All Pods run these digests, even if the tag moves. An
+	// image that was imported into the node has no digest.
 	// +optional
 	Images []string `json:"images,omitempty"`
 	// overwrittenTemplateHash is the hash of the foreign template that the operator last overwrote
@@ -709,15 +707,15 @@ type CandidateStatus struct {
 	// version is the tag of the image of the first container, such as 1.5. Unset if it has no tag.
 	// +optional
 	Version string `json:"version,omitempty"`
-	// cause is why the candidate exists, in the words of its author. It comes from the annotation
-	// kubernetes.io/change-cause, and does not change once it is set or somebody has voted. Unset without a new annotation.
+	// cause is the author's reason for the change. It comes from the annotation kubernetes.io/change-cause, and does not
+	// change once it is set or a user has voted. Unset without a new annotation.
 	// +optional
 	Cause string `json:"cause,omitempty"`
 	// observedGeneration is the generation of the spec that the digest covers.
 	ObservedGeneration int64 `json:"observedGeneration" status:"internal"`
 	// authors lists the users who changed the candidate, or wrote something in it that the active
 	// revision lacks. It does not include those who wrote the code in the images. A list of more
-	// than 64 can lack names, so nobody can approve the candidate.
+	// than 64 can be incomplete, which blocks all approvals.
 	// +optional
 	Authors []string `json:"authors,omitempty"`
 	// changedBy names one thing that each of the first 16 authors has changed, such as Deployment shop.
@@ -729,14 +727,14 @@ type CandidateStatus struct {
 	RepeatsUnknownChange bool `json:"repeatsUnknownChange,omitempty" status:"internal"`
 
 	// contributors lists the authors that attestations have named since the last promotion. They
-	// cannot approve, even if somebody deletes the attestation. A list of more than 1000 can lack
-	// names, so nobody can approve the candidate.
+	// cannot approve, even if the attestation is deleted. A list of more than 1000 can be
+	// incomplete, which blocks all approvals.
 	Contributors []Contributor `json:"contributors,omitempty" status:"internal"`
 	// provenance has the attested changes of each image and of the manifests. Unset if no policy
 	// requires attestations.
 	Provenance []Provenance `json:"provenance,omitempty" status:"internal"`
-	// codeReviews says which rules the code reviews meet, or why the candidate needs votes. Unset if
-	// no rule accepts code reviews.
+	// codeReviews says which rules the code reviews satisfy, or why the candidate needs approvals.
+	// Unset if no rule accepts code reviews.
 	CodeReviews *CodeReviews `json:"codeReviews,omitempty" status:"internal"`
 	// unknownAuthors lists the changes since the last promotion whose author is unknown, most important first, and at most 8 for
 	// each cause. The candidate then needs one more approval. Unset if all authors are known.
@@ -747,7 +745,7 @@ type CandidateStatus struct {
 	// routes lists the Services whose workload or selector differs from the active revision. A user who resets one is an author.
 	Routes []CandidateRoute `json:"routes,omitempty" status:"internal"`
 	// unsigned lists each object whose content in the candidate has no signed author. An entry stays as long as the
-	// candidate has that content, also if the object is gone or somebody creates it again.
+	// candidate has that content, even if the object is deleted or recreated.
 	Unsigned []UnsignedContent `json:"unsigned,omitempty" status:"internal"`
 
 	// startTime is when the operator first saw this revision.
@@ -759,11 +757,11 @@ type CandidateStatus struct {
 	// keepsFullSize is true if the candidate was scaled up after its approval. It then does not return to the
 	// size Preview.
 	KeepsFullSize bool `json:"keepsFullSize,omitempty" status:"internal"`
-	// mayStartRotating is true if no policy trusted a program to rotate Secrets when the candidate began. If a
-	// policy then trusts one, a candidate whose Secrets rotate replaces this one.
+	// mayStartRotating is true if no policy trusted automation to rotate Secrets when the candidate began. If
+	// a policy later does, a candidate whose Secrets rotate replaces this one.
 	MayStartRotating bool `json:"mayStartRotating,omitempty" status:"internal"`
-	// attempt counts how often the prePromotion checks began again, from 0. They begin again
-	// when the candidate was scaled up. Results of earlier attempts do not count.
+	// attempt counts how often the prePromotion checks restarted, from 0. They restart when the
+	// candidate is scaled up. Results of earlier attempts do not count.
 	Attempt int32 `json:"attempt,omitempty" status:"internal"`
 	// readyTime is when all Pods of the candidate first were available. Unset again when
 	// the candidate is scaled up.
@@ -774,17 +772,16 @@ type CandidateStatus struct {
 	// testTime is when all prePromotion checks had passed. Unset again when the
 	// candidate is scaled up and must pass them on more Pods.
 	TestTime *metav1.Time `json:"testTime,omitempty" status:"internal"`
-	// gateTime is when the digest first waited for people. Unset until then.
+	// gateTime is when the digest first waited for approval. Unset until then.
 	GateTime *metav1.Time `json:"gateTime,omitempty" status:"internal"`
-	// progressTime is when the time of progressDeadlineSeconds began. Unset while the
-	// release waits for people.
+	// progressTime is when the progressDeadlineSeconds timer started. Unset while the release waits
+	// for users.
 	ProgressTime *metav1.Time `json:"progressTime,omitempty" status:"internal"`
-	// ignored lists the break-glass requests for the candidate that do not count, each
-	// with its slot and the reason. The operator reports each of them once, as event
-	// BreakGlassIgnored.
+	// ignored lists the break-glass requests for the candidate that do not count, each with its key
+	// and the reason. The operator reports each of them once, as event BreakGlassIgnored.
 	Ignored []string `json:"ignored,omitempty" status:"internal"`
-	// adoptionDeadline is until when an entry in spec.adoptions of the policies lets votes promote this candidate, although
-	// it is unknown who wrote its running workloads. Unset otherwise.
+	// adoptionDeadline is until when the policies' spec.adoptions lets approvals promote this candidate, although it is
+	// unknown who wrote its running workloads. Unset otherwise.
 	// +optional
 	AdoptionDeadline *metav1.Time `json:"adoptionDeadline,omitempty"`
 
@@ -793,19 +790,19 @@ type CandidateStatus struct {
 
 	// vetoTime is when the operator saw a veto of the candidate. Unset without one.
 	VetoTime *metav1.Time `json:"vetoTime,omitempty" status:"internal"`
-	// halted says why the candidate was halted. Unset otherwise.
+	// halted says why the candidate has stopped. Unset otherwise.
 	// +optional
 	Halted *HaltedStatus `json:"halted,omitempty"`
 }
 
 // UnknownAuthor is a change whose author the operator cannot identify.
 type UnknownAuthor struct {
-	// cause is Changed, NotCopied, Missing, Reverted, Returned, Unlisted, AdoptedChanged, TooManyAuthors or Program.
+	// cause is Changed, NotCopied, Missing, Reverted, Returned, Unlisted, AdoptedChanged, TooManyAuthors or `Program`.
 	Cause UnknownAuthorCause `json:"cause"`
 	// kind is the kind of the object, such as ConfigMap, Deployment or Service. Unset for other changes.
 	// +optional
 	Kind ConfigKind `json:"kind,omitempty"`
-	// name is the name of the object, or the username of the program.
+	// name is the name of the object, or the automation's username.
 	// +optional
 	Name string `json:"name,omitempty"`
 }
@@ -854,21 +851,22 @@ const (
 	// CauseChanged: the webhook did not record who changed the data of a ConfigMap or Secret, the
 	// template of a Deployment, or the ports or selector of a Service.
 	CauseChanged UnknownAuthorCause = "Changed"
-	// CauseNotCopied: the Pods use a ConfigMap or Secret without a copy, so anybody can change it.
+	// CauseNotCopied: the Pods use a ConfigMap or Secret without a snapshot, so it can change without approval.
 	CauseNotCopied UnknownAuthorCause = "NotCopied"
-	// CauseMissing: somebody has deleted an optional workload, ConfigMap or Secret that a promoted revision has.
+	// CauseMissing: a user has deleted an optional workload, ConfigMap or Secret that a promoted revision has.
 	CauseMissing UnknownAuthorCause = "Missing"
-	// CauseReverted: somebody changed a ConfigMap or Secret of an earlier candidate back to the active data.
+	// CauseReverted: a user changed a ConfigMap or Secret of an earlier candidate back to the active data.
 	CauseReverted UnknownAuthorCause = "Reverted"
 	// CauseReturned: the candidate repeats an earlier change whose author is unknown.
 	CauseReturned UnknownAuthorCause = "Returned"
 	// CauseUnlisted: the candidate stops protecting a Service that an unknown user removed from spec.services.
 	CauseUnlisted UnknownAuthorCause = "Unlisted"
-	// CauseAdoptedChanged: a rollback would restore old Pods with a template whose author the webhook did not record.
+	// CauseAdoptedChanged: a rollback would restore adopted Pods with a template whose author the webhook did not
+	// record.
 	CauseAdoptedChanged UnknownAuthorCause = "AdoptedChanged"
 	// CauseTooManyAuthors: the status cannot hold all authors of the ConfigMaps and Secrets.
 	CauseTooManyAuthors UnknownAuthorCause = "TooManyAuthors"
-	// CauseProgram: a program changed the Release for an unknown person.
+	// CauseProgram: a controller or pipeline changed the Release on behalf of an unknown person.
 	CauseProgram UnknownAuthorCause = "Program"
 )
 
@@ -938,7 +936,7 @@ type RequiredObject struct {
 	// onlyForRollback is true if the previous revision needs the object, and the active one does not.
 	// +optional
 	OnlyForRollback bool `json:"onlyForRollback,omitempty"`
-	// missing is true if the newest spec no longer names the object, and somebody has deleted it.
+	// missing is true if the newest spec no longer names the object, and it has been deleted.
 	// +optional
 	Missing bool `json:"missing,omitempty"`
 }
@@ -954,7 +952,8 @@ type ObjectName struct {
 // String returns, for example, "ServiceAccount shop".
 func (n ObjectName) String() string { return n.Kind + " " + n.Name }
 
-// ReviewStatus describes the candidate to its approvers. Its texts are for people, and can change between versions.
+// ReviewStatus describes the candidate to its approvers. Its texts are for display, and can change between
+// versions.
 type ReviewStatus struct {
 	// approvers says whose approvals are missing. Unset if none is.
 	// +optional
@@ -995,13 +994,13 @@ func (c *CandidateStatus) Name() string {
 	return cmp.Or(c.Digest, strconv.FormatInt(c.RevisionNumber, 10))
 }
 
-// HaltedStatus says why a candidate was halted.
+// HaltedStatus says why a candidate has stopped.
 type HaltedStatus struct {
 	// reason is the cause in one word, for example CheckFailed.
 	Reason string `json:"reason"`
 	// message explains the cause and says what to do next.
 	Message string `json:"message"`
-	// time is when the candidate was halted.
+	// time is when the candidate stopped.
 	Time metav1.Time `json:"time"`
 }
 
@@ -1028,15 +1027,16 @@ type SwitchReason string
 const (
 	// SwitchPromote: the candidate was approved.
 	SwitchPromote SwitchReason = "Promote"
-	// SwitchBreakGlass: someone on call promoted the candidate with break-glass.
+	// SwitchBreakGlass: an on-call engineer promoted the candidate with break-glass.
 	SwitchBreakGlass SwitchReason = "BreakGlass"
 	// SwitchReinstate: a user reinstated the rolled-back revision. The value is the one in the audit archives of all versions.
 	SwitchReinstate SwitchReason = "Undo"
-	// SwitchRestore: a cluster administrator confirmed a revision from a backup, or a deleted Release returned. Its color keeps the traffic.
+	// SwitchRestore: a cluster administrator confirmed a revision from a backup, or a deleted Release returned.
+	// Its color keeps the traffic.
 	SwitchRestore SwitchReason = "Restore"
-	// SwitchRollback: the active revision failed, or someone requested a rollback.
+	// SwitchRollback: the active revision failed, or a user requested a rollback.
 	SwitchRollback SwitchReason = "Rollback"
-	// SwitchRepair: someone else changed a selector, and the operator restores it.
+	// SwitchRepair: another client changed a selector, and the operator restores it.
 	SwitchRepair SwitchReason = "Repair"
 	// SwitchJoin: the spec lists a new Service, and the operator routes it to the active color.
 	SwitchJoin SwitchReason = "Join"
@@ -1051,7 +1051,7 @@ type SwitchStatus struct {
 	// epoch is the number of the switch.
 	Epoch int64 `json:"epoch"`
 	// firstEpoch is the epoch in the AuditRecord of the switch. Unset unless the switch needed a
-	// new epoch, because somebody changed a Service.
+	// new epoch, because a Service was modified.
 	FirstEpoch int64 `json:"firstEpoch,omitempty"`
 	// reason is why traffic moves: Promote, BreakGlass, Undo, Restore, Rollback, Repair, Join or EndOverlap.
 	Reason SwitchReason `json:"reason"`
@@ -1068,11 +1068,11 @@ type SwitchStatus struct {
 	// breakGlass records who promoted the candidate without all approvals. Set only if
 	// the reason is BreakGlass.
 	BreakGlass *BreakGlassUse `json:"breakGlass,omitempty"`
-	// request is how somebody requested a rollback: Rollback, Abort or Apply. Unset for an automatic
+	// request is how a rollback was requested: Rollback, Abort or Apply. Unset for an automatic
 	// rollback, and for other switches.
 	Request RollbackRequest `json:"request,omitempty"`
-	// askedBy is the user who requested a rollback or its undoing with an annotation, or who confirmed
-	// a restore. Unset without such a request, and if the webhook did not see the user.
+	// askedBy is the user who requested a rollback or reinstatement with an annotation, or who
+	// confirmed a restore. Unset without such a request, and if the webhook did not see the user.
 	AskedBy string `json:"askedBy,omitempty"`
 	// evidence is what the operator saw when it began a rollback. Unset for other switches.
 	Evidence RollbackEvidence `json:"evidence,omitzero"`
@@ -1080,20 +1080,20 @@ type SwitchStatus struct {
 	StartTime metav1.MicroTime `json:"startTime"`
 	// patchTime is when the operator saw that all Services select the target.
 	PatchTime *metav1.MicroTime `json:"patchTime,omitempty"`
-	// settleTime is when all endpoints of the Services belonged to the target, or when
-	// somebody changed a selector before that.
+	// settleTime is when all endpoints of the Services belonged to the target, or when a selector
+	// was modified before that.
 	SettleTime *metav1.MicroTime `json:"settleTime,omitempty"`
 	// cancelTime is when the switch was canceled, before any traffic moved. Unset
 	// otherwise.
 	CancelTime *metav1.MicroTime `json:"cancelTime,omitempty"`
 }
 
-// VoteStatus explains one vote.
+// VoteStatus explains one approval or rejection.
 type VoteStatus struct {
-	// slot is the part of the annotation's key after the slash.
+	// slot is the part of the annotation key after the slash.
 	Slot string `json:"slot"`
-	// user is the voter, as authenticated by the API server. Empty if the vote has no
-	// valid receipt.
+	// user is the approver, as authenticated by the API server. Empty if the signature is not
+	// valid.
 	// +optional
 	User string `json:"user,omitempty"`
 	// decision is approve or reject.
@@ -1168,15 +1168,15 @@ type CheckStatus struct {
 	Job *JobStatus `json:"job,omitempty"`
 }
 
-// JobStatus is the Job that runs a check or step.
+// JobStatus is the Job that runs a check or pre-promotion Job.
 type JobStatus struct {
 	// name is the name of the Job in the Release's namespace.
 	Name string `json:"name"`
 	// uid is the UID of the Job. The operator creates each Job suspended, and writes the UID here
 	// before it starts the Job. So the Job has never run while uid is unset.
 	UID string `json:"uid,omitempty" status:"internal"`
-	// run is the number of this run, from 1. The operator runs a check or step again if the
-	// last run proved nothing. Unset for the first run of a step.
+	// run is the number of this run, from 1. The operator runs a Job again if the last run proved
+	// nothing. Unset for the first run of a pre-promotion Job.
 	Run int32 `json:"run,omitempty" status:"internal"`
 	// trouble is the last problem that kept the Pods of the Job from working. Unset if
 	// there was none.
@@ -1208,7 +1208,7 @@ type HistoryEntry struct {
 	// message explains the cause of a switch without approvals.
 	// +optional
 	Message string `json:"message,omitempty"`
-	// approvers lists the people whose approvals counted.
+	// approvers lists the users whose approvals counted.
 	// +optional
 	Approvers []string `json:"approvers,omitempty"`
 	// rejectedBy lists the approvers who rejected a promoted revision. The AuditRecord has their comments.
@@ -1218,11 +1218,11 @@ type HistoryEntry struct {
 	// the reason is BreakGlass.
 	// +optional
 	BreakGlass *BreakGlassUse `json:"breakGlass,omitempty"`
-	// request is how somebody requested a rollback: Rollback, Abort or Apply. Unset for an automatic
+	// request is how a rollback was requested: Rollback, Abort or Apply. Unset for an automatic
 	// rollback, and for other switches.
 	Request RollbackRequest `json:"request,omitempty" status:"internal"`
-	// askedBy is the user who requested a rollback or its undoing with an annotation, or who confirmed
-	// a restore. Unset without such a request, and if the webhook did not see the user.
+	// askedBy is the user who requested a rollback or reinstatement with an annotation, or who
+	// confirmed a restore. Unset without such a request, and if the webhook did not see the user.
 	// +optional
 	AskedBy string `json:"askedBy,omitempty"`
 	// time is when all Services selected the color.

@@ -55,9 +55,9 @@ type ReleaseList struct {
 	Items           []Release `json:"items"`
 }
 
-// ReleaseSpec defines an application and how it is released. Most changes create a
-// candidate that people must approve. Changes to replicas, previewReplicas,
-// abortScaleDownDelaySeconds and paused need no approval.
+// ReleaseSpec defines an application and how it is released. Most changes create a candidate that
+// needs approval. Changes to replicas, previewReplicas, abortScaleDownDelaySeconds and paused need
+// no approval.
 // +kubebuilder:validation:XValidation:rule="!has(self.services) || self.services.all(s, !has(s.previewName) || !self.services.exists(t, t.name == s.previewName))",message="services[].previewName is the name of an active Service: choose another name, or remove it to get <name>-preview"
 // +kubebuilder:validation:XValidation:rule="!has(self.services) || self.services.all(s, has(s.previewName) || !self.services.exists(t, t.name == s.name + '-preview'))",message="the default preview name <name>-preview is the name of an active Service: set services[].previewName to another name"
 // +kubebuilder:validation:XValidation:rule="!has(self.services) || self.services.all(s, self.services.exists_one(t, (has(t.previewName) ? t.previewName : t.name + '-preview') == (has(s.previewName) ? s.previewName : s.name + '-preview')))",message="two Services have the same preview Service: give each its own services[].previewName"
@@ -67,8 +67,8 @@ type ReleaseList struct {
 // +kubebuilder:validation:XValidation:rule="has(self.services) || !has(self.checks)",message="checks test the Pods behind a Service: set spec.services, or remove spec.checks and give the workloads a readinessProbe"
 type ReleaseSpec struct {
 	// replicas is the number of Pods of spec.template, or of the first blue/green workload, or else of
-	// the first Deployment. Autoscalers can set it through the scale subresource. Changes need no
-	// approval. Defaults to the replicas of that Deployment, or to 1 for spec.template.
+	// the first Deployment. An HPA can set it through the scale subresource. Changes need no approval.
+	// Defaults to the replicas of that Deployment, or to 1 for spec.template.
 	// +optional
 	// +kubebuilder:validation:Minimum=0
 	// +kubebuilder:validation:Maximum=10000
@@ -96,9 +96,9 @@ type ReleaseSpec struct {
 	Workloads []WorkloadRef `json:"workloads,omitempty"`
 
 	// template is the short form for one workload, which is named after the Release. It is blue/green, or in-place if
-	// there are no Services. It has the fields of a Deployment's Pod template.
-	// To list them, run kubectl explain deployment.spec.template. The webhook refuses unknown fields.
-	// The labels and annotations countersign.dev/* are reserved for the operator. If unset, set workloads.
+	// there are no Services. It has the fields of a Deployment's Pod template. To list them, run kubectl explain
+	// deployment.spec.template. The webhook rejects unknown fields. The labels and annotations countersign.dev/* are
+	// reserved for the operator. If unset, set workloads.
 	// +optional
 	// +kubebuilder:validation:Schemaless
 	// +kubebuilder:pruning:PreserveUnknownFields
@@ -117,17 +117,16 @@ type ReleaseSpec struct {
 	// +kubebuilder:validation:MaxItems=32
 	Services []ServiceRef `json:"services,omitempty"`
 
-	// prePromotionJobs lists tasks such as a migration. They run in this order, after the approval and
-	// before the switch. Rollbacks run no steps. Defaults to none.
+	// prePromotionJobs lists Jobs such as a migration. They run in this order, after the approval and
+	// before the switch. Rollbacks skip them. Defaults to none.
 	// +optional
 	// +listType=map
 	// +listMapKey=name
 	// +kubebuilder:validation:MaxItems=8
 	PrePromotionJobs []PrePromotionJob `json:"prePromotionJobs,omitempty"`
 
-	// config defines how approvals cover the ConfigMaps and Secrets that a Pod template
-	// refers to. By default, the operator copies all of them, and approvals cover their
-	// data.
+	// config defines how approvals cover the ConfigMaps and Secrets that a Pod template refers to.
+	// By default, the operator snapshots them all, and approvals cover their data.
 	// +optional
 	Config *ConfigSpec `json:"config,omitempty"`
 
@@ -144,20 +143,20 @@ type ReleaseSpec struct {
 	// +kubebuilder:validation:Maximum=3600
 	MinReadySeconds int32 `json:"minReadySeconds,omitempty"`
 
-	// observationSeconds is the number of seconds for which the operator observes a
-	// revision after the switch. It watches the postPromotion checks and the readiness of
-	// the Pods, and rolls back on a failure if the previous revision is healthy. Only time in which
-	// it sees a healthy revision counts. Defaults to 600.
+	// observationSeconds is the observation period (bake time) after the switch, in seconds. The
+	// operator watches the postPromotion checks and Pod readiness, and rolls back on a failure if
+	// the previous revision is healthy. Only time in which it sees a healthy revision counts.
+	// Defaults to 600.
 	// +optional
 	// +kubebuilder:default=600
 	// +kubebuilder:validation:Minimum=1
 	// +kubebuilder:validation:Maximum=604800
 	ObservationSeconds int32 `json:"observationSeconds,omitempty"`
 
-	// overlapSeconds is the number of seconds for which the Services select both colors
-	// at each switch, also at a rollback. Set it if a load balancer sends traffic to Pods
-	// directly, and choose more seconds than it needs to use a new Pod. The first promotion
-	// has no overlap. Defaults to 0.
+	// overlapSeconds is the number of seconds for which the Services select both colors at each
+	// switch, including rollbacks. Set it if a load balancer sends traffic to Pods directly, and
+	// allow more time than it needs to register a Pod. The first promotion has no overlap. Defaults
+	// to 0.
 	// +optional
 	// +kubebuilder:validation:Minimum=0
 	// +kubebuilder:validation:Maximum=600
@@ -188,16 +187,16 @@ type ReleaseSpec struct {
 
 	// abortScaleDownDelaySeconds is the number of seconds for which the Pods of a revision keep
 	// running after it failed, or was rolled back, aborted or vetoed. Open connections reach them
-	// until then, also after a rollback. Changes need no approval. If unset, the delay is 10 seconds,
+	// until then, even after a rollback. Changes need no approval. If unset, the delay is 10 seconds,
 	// but there is none after an automatic rollback for a failure of all Pods.
 	// +optional
 	// +kubebuilder:validation:Minimum=0
 	// +kubebuilder:validation:Maximum=604800
 	AbortScaleDownDelaySeconds *int32 `json:"abortScaleDownDelaySeconds,omitempty"`
 
-	// progressDeadlineSeconds is the number of seconds in which the candidate must
-	// become ready and pass its checks. Otherwise, the operator halts the candidate.
-	// Time that the release waits for people does not count. Defaults to 600.
+	// progressDeadlineSeconds is the number of seconds in which the candidate must become ready and
+	// pass its checks. Otherwise, the operator fails the candidate. Time spent waiting for users
+	// does not count. Defaults to 600.
 	// +optional
 	// +kubebuilder:default=600
 	// +kubebuilder:validation:Minimum=10
@@ -213,15 +212,15 @@ type ReleaseSpec struct {
 	// +kubebuilder:validation:Maximum=3600
 	ReadinessGraceSeconds *int32 `json:"readinessGraceSeconds,omitempty"`
 
-	// irreversible marks a revision that is unsafe to roll back, for example because it
-	// migrates a database. Approvers see the mark before they vote. Once all Services
-	// route to the revision, the operator never rolls it back automatically. If it
-	// fails, people decide. Changes need approval. Defaults to false.
+	// irreversible marks a revision that is unsafe to roll back, for example because it migrates a
+	// database. Approvers see the mark before they decide. Once all Services route to the revision,
+	// the operator never rolls it back automatically. If it fails, a user must decide. Changes need
+	// approval. Defaults to false.
 	// +optional
 	Irreversible bool `json:"irreversible,omitempty"`
 
-	// paused stops the release: the operator neither prepares nor promotes a candidate.
-	// Rollbacks still work. Changes need no approval. Defaults to false.
+	// paused pauses the release: the operator neither prepares nor promotes a candidate. Rollbacks
+	// still work. Changes need no approval. Defaults to false.
 	// +optional
 	Paused bool `json:"paused,omitempty"`
 }
@@ -260,7 +259,7 @@ type WorkloadRef struct {
 	// +kubebuilder:validation:Maximum=10000
 	Replicas *int32 `json:"replicas,omitempty"`
 
-	// suspend keeps a CronJob from starting Jobs. Changes need no approval. Defaults to false.
+	// suspend stops a CronJob from starting Jobs. Changes need no approval. Defaults to false.
 	// +optional
 	Suspend *bool `json:"suspend,omitempty"`
 }

@@ -71,30 +71,30 @@ type ReleaseIndex struct {
 	// +kubebuilder:validation:MaxProperties=2048
 	Left map[string]LeftRevision `json:"left,omitempty"`
 	// breakGlassReviews maps the name of each deleted Release to its uses of break-glass that still need a review. A
-	// new Release with this name takes them over, also if the application has ended in between.
+	// new Release with this name takes them over, also if the application was removed in between.
 	// +optional
 	// +kubebuilder:validation:Schemaless
 	// +kubebuilder:pruning:PreserveUnknownFields
 	// +kubebuilder:validation:Type=object
 	BreakGlassReviews map[string][]PendingReview `json:"breakGlassReviews,omitempty"`
-	// resizers lists the programs that the ApprovalPolicies trust to resize Pods.
+	// resizers lists the identities that the ApprovalPolicies trust to resize Pods.
 	// +optional
 	// +listType=atomic
 	// +kubebuilder:validation:MaxItems=2048
 	Resizers []string `json:"resizers,omitempty"`
-	// refusals lists the ApprovalPolicies that refuse other workloads. A Pod without a Release needs
-	// an exception in each.
+	// refusals lists the ApprovalPolicies that deny unmanaged workloads. A Pod without a Release
+	// needs an exception in each.
 	// +optional
 	// +listType=atomic
 	// +kubebuilder:validation:MaxItems=16
 	Refusals []WorkloadRule `json:"refusals,omitempty"`
-	// adopted lists the Pods that Kubernetes may replace in spite of refusals. It is unset unless all of these policies have the
-	// namespace in spec.adoptions.
+	// adopted lists the Pods that Kubernetes may replace despite these policies. It is unset unless all of these policies have
+	// the namespace in spec.adoptions.
 	// +optional
 	Adopted *AdoptedPods `json:"adopted,omitempty"`
 
 	// podSecurity is the strictest Pod Security level that the ApprovalPolicies require. Pods with an
-	// exception have to meet it. It is unset if no policy requires a level, or refuses other workloads.
+	// exception must meet it. It is unset if no policy requires a level, or denies unmanaged workloads.
 	// +optional
 	// +kubebuilder:validation:Enum=baseline;restricted
 	PodSecurity string `json:"podSecurity,omitempty"`
@@ -102,13 +102,13 @@ type ReleaseIndex struct {
 	// looks once, for the first Release. Until then, the index lists nothing.
 	// +optional
 	Inspected bool `json:"inspected,omitempty"`
-	// planted names an object that could run unapproved Pods with the labels of a Release,
-	// for example replicaset/old. Somebody created it before the namespace had its label.
+	// planted names an object that could run unapproved Pods with the labels of a Release, for
+	// example replicaset/old. It was created before the namespace had its label.
 	// +optional
 	// +kubebuilder:validation:MaxLength=320
 	Planted string `json:"planted,omitempty"`
-	// spent lists the revision hashes and names of copies that objects had at the
-	// inspection. No candidate can use them, because anybody could have written these objects.
+	// spent lists the revision hashes and snapshot names that objects had at the inspection. No
+	// candidate can use them, because any user could have written these objects.
 	// +optional
 	// +listType=atomic
 	// +kubebuilder:validation:MaxItems=2048
@@ -131,7 +131,7 @@ type ReleaseIndex struct {
 	ServiceNetworks []string `json:"serviceNetworks,omitempty"`
 }
 
-// LeftRevision is the revision that was active when somebody deleted its Release.
+// LeftRevision is the revision that was active when its Release was deleted.
 type LeftRevision struct {
 	// digest is the digest that the revision had in that Release.
 	Digest string `json:"digest"`
@@ -152,7 +152,8 @@ type LeftRevision struct {
 
 // LeftMemory is the part of the status that a Release needs when it returns, to finish its observation and to roll back.
 type LeftMemory struct {
-	// active is status.active with its internal fields. One of them has the previous revision, which has no Pods while the Release is deleted.
+	// active is status.active with its internal fields. One of them has the previous revision,
+	// which has no Pods while the Release is deleted.
 	Active ActiveStatus `json:"active"`
 	// podContent lists the content that Pods may still run, and whether they may.
 	// +optional
@@ -180,7 +181,7 @@ func (i *ReleaseIndex) ProtectsService(release string, s ServiceRef) bool {
 	return i.Releases[release] && i.Services[s.Name] != "" && i.Services[s.PreviewServiceName()] != ""
 }
 
-// Full reports whether the index has no room for another name.
+// Full reports whether the index has reached its limit of names.
 func (i *ReleaseIndex) Full() bool {
 	return len(i.Releases) >= IndexLimit || len(i.Services) >= IndexLimit
 }

@@ -10,10 +10,11 @@ const (
 	OriginAnnotation = "countersign.dev/origin"
 	// RestoreAnnotation confirms that the objects of a Release come from a backup. The value is status.restore.digest.
 	RestoreAnnotation = "countersign.dev/restore"
-	// RestoreReceiptAnnotation is the signed receipt for RestoreAnnotation.
+	// RestoreReceiptAnnotation is the signature of RestoreAnnotation.
 	RestoreReceiptAnnotation = "receipts.countersign.dev/restore"
 
 	// RestoredLabel is on each object that Velero restores. ExcludeFromBackupLabel makes Velero skip an object.
+	// See https://velero.io/docs/main/restore-reference/
 	RestoredLabel          = "velero.io/restore-name"
 	ExcludeFromBackupLabel = "velero.io/exclude-from-backup"
 )
@@ -23,8 +24,8 @@ func (r *Release) HasOwnStatus() bool { return r.Status.UID == string(r.UID) && 
 
 // RestoreStatus is a revision from a backup that waits for a confirmation.
 type RestoreStatus struct {
-	// digest identifies the workloads, their copies of ConfigMaps and Secrets, and the ports of the Services.
-	// A cluster administrator names it in the annotation countersign.dev/restore.
+	// digest identifies the workloads, their ConfigMap and Secret snapshots, and the ports of the Services. A
+	// cluster administrator names it in the annotation countersign.dev/restore.
 	Digest string `json:"digest"`
 	// color is the color that the Services select.
 	Color Color `json:"color"`

@@ -51,7 +51,7 @@ func (a *ActiveStatus) LatestCommits() []string {
 }
 
 // SpecIsPromoted reports whether a spec is that of the active revision, and whether the candidate has it too. A promotion has
-// then covered all that people wrote in the Release itself, so they are no authors of the candidate.
+// then covered all that users wrote in the Release itself, so they are no authors of the candidate.
 //
 //guard:i6
 func SpecIsPromoted(specHash string, active *ActiveStatus, candidate *CandidateStatus) bool {
@@ -94,15 +94,15 @@ func (s *ReleaseStatus) Digests() []string {
 	return sets.List(digests.Delete(""))
 }
 
-// RollbackRequest is how somebody requested a rollback.
+// RollbackRequest is how a user requested a rollback.
 type RollbackRequest string
 
 // Values of RollbackRequest.
 const (
-	// ByRollback: somebody set the annotation countersign.dev/rollback.
+	// ByRollback: a user set the annotation countersign.dev/rollback.
 	ByRollback RollbackRequest = "Rollback"
-	// ByAbort: somebody aborted a promotion that had switched only some of the Services.
+	// ByAbort: a user aborted a promotion that had switched only some of the Services.
 	ByAbort RollbackRequest = "Abort"
-	// ByApply: somebody applied the previous revision.
+	// ByApply: a user applied the previous revision.
 	ByApply RollbackRequest = "Apply"
 )

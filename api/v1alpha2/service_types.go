@@ -114,8 +114,8 @@ func (a *ActiveStatus) Routes(service string) bool {
 	return a != nil && HasService(a.Services, service)
 }
 
-// PromotedPorts maps each Service that people approved with the active revision, or that has joined it since, to the hash of its
-// ports. A name stays until a promotion removes it, also if somebody deletes the Service, or creates it again with other ports.
+// PromotedPorts maps each Service that was approved with the active revision, or that has joined it since, to the hash of its
+// ports. A name stays until a promotion removes it, even if the Service is deleted, or recreated with other ports.
 func (a *ActiveStatus) PromotedPorts() map[string]string {
 	if a == nil {
 		return nil
@@ -218,9 +218,9 @@ func PortsOf(served []corev1.ServicePort) (ports ServicePorts) {
 // Annotations that record what the manifest of a Service says, while the operator routes the Service.
 const (
 	// SelectorAnnotation is the selector of the manifest, as a JSON object. The operator adds its own
-	// keys to it. A preview Service with this annotation belongs to people, and is never deleted.
+	// keys to it. A preview Service with this annotation is user-managed, and is never deleted.
 	SelectorAnnotation = "countersign.dev/selector"
-	// PortsAnnotation has the ports of the manifest, after somebody has changed them. The Service gets
+	// PortsAnnotation has the ports of the manifest, after a user has changed them. The Service gets
 	// them with the next promotion. ConfigAuthorsAnnotation says who changed them.
 	PortsAnnotation = "countersign.dev/ports"
 )

@@ -26,7 +26,7 @@ type InternalStatus struct {
 	// writes is the number of times that the operator changed this status.
 	// +optional
 	Writes int64 `json:"writes,omitempty"`
-	// state has hashes, counters, timers and copies of settings, as JSON.
+	// state has hashes, counters, timers and cached settings, as JSON.
 	// +optional
 	State string `json:"state,omitempty"`
 	// hasRetiredRevision is true if no color runs the previous revision, but a rollback can start it again.

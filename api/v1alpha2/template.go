@@ -48,8 +48,8 @@ func (c *JobCheck) PodTemplate() (corev1.PodTemplateSpec, error) {
 	return decodeTemplate(c.Template.Raw)
 }
 
-// decodeTemplate refuses unknown, duplicate and wrongly cased fields. Otherwise people could read a field
-// in the manifest that the Pods do not have. As in a Deployment, null means unset.
+// decodeTemplate rejects unknown, duplicate and wrongly cased fields. Otherwise approvers could read a
+// field in the manifest that the Pods do not have. As in a Deployment, null means unset.
 //
 //guard:i1
 func decodeTemplate(raw []byte) (template corev1.PodTemplateSpec, err error) {

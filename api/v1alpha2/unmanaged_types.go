@@ -10,8 +10,9 @@ import (
 
 // UnmanagedWorkloads defines what happens to Pods that belong to no Release.
 type UnmanagedWorkloads struct {
-	// action is Report or Deny. Report warns at kubectl apply and lists the Pods. Deny also keeps
-	// them from starting, and needs requirements.start: AfterApproval. Defaults to Report.
+	// action is Report or Deny. Report warns at kubectl apply and lists the Pods. Deny also
+	// prevents them from starting, and requires requirements.start: AfterApproval. Defaults to
+	// Report.
 	// +optional
 	Action UnmanagedWorkloadsAction `json:"action,omitempty"`
 	// except lists the Pods that may run without a Release, such as a database. Defaults to none.
@@ -33,7 +34,7 @@ const (
 )
 
 // WorkloadException describes Pods that may run without a Release. It lists their contents, because
-// authors choose the names, labels and owners of a Pod. It has to list everything in all containers.
+// authors choose the names, labels and owners of a Pod. It must list everything in all containers.
 type WorkloadException struct {
 	// name identifies the exception in messages.
 	// +required
@@ -49,21 +50,21 @@ type WorkloadException struct {
 	// +kubebuilder:validation:items:XValidation:rule="self.contains('@sha256:')",message="name the image by digest, because a tag can move: write IMAGE@sha256:DIGEST"
 	Images []string `json:"images"`
 	// commands lists the allowed commands of containers, probes and hooks. Join command and args with
-	// spaces. By default, containers run only the command of their image. The entry * allows all.
+	// spaces. By default, containers run only the command of their image. The wildcard * allows all.
 	// +optional
 	// +listType=set
 	// +kubebuilder:validation:MaxItems=16
 	// +kubebuilder:validation:items:MaxLength=2048
 	Commands []string `json:"commands,omitempty"`
 	// env lists the names of the allowed environment variables. Authors choose their values. By
-	// default, there are none. The entry * allows all, and also envFrom.
+	// default, there are none. The wildcard * allows all, and also envFrom.
 	// +optional
 	// +listType=set
 	// +kubebuilder:validation:MaxItems=64
 	// +kubebuilder:validation:items:MaxLength=128
 	Env []string `json:"env,omitempty"`
 	// paths lists the allowed values of mountPath and workingDir. Authors choose the volumes. By default,
-	// containers mount only the token of their ServiceAccount. The entry * allows all.
+	// containers mount only the token of their ServiceAccount. The wildcard * allows all.
 	// +optional
 	// +listType=set
 	// +kubebuilder:validation:MaxItems=32
@@ -83,7 +84,7 @@ type WorkloadRule struct {
 	Except []WorkloadException `json:"except,omitempty"`
 }
 
-// Adoption gives the applications that already run in a namespace the time to get their Releases.
+// Adoption gives the applications that already run in a namespace time to migrate to Releases.
 type Adoption struct {
 	// namespace is the name of one namespace that the policy covers.
 	// +required

@@ -3,12 +3,13 @@
 
 apiVersion: v2
 name: countersign
-description: Blue/green releases on Kubernetes that nobody can ship alone
+description: Blue/green deployments for Kubernetes with enforced four-eyes approval and automatic rollback
 type: application
-version: 0.3.0
-appVersion: v0.3.0
+version: 0.4.0
+appVersion: v0.4.0
 # docs/reference/stability.md says what the oldest versions lack.
 kubeVersion: ">=1.32.0-0"
+keywords: [blue-green, progressive-delivery, approvals, separation-of-duties, compliance]
 home: https://github.com/countersign/countersign
 sources:
 - https://github.com/countersign/countersign

@@ -10,9 +10,9 @@ image:
   registry: ""
   # Name of the image, including the registry.
   repository: "countersign.local/operator"
-  # Tag of the image. Ignored if digest is set.
-  tag: "v1"
-  # Digest of the image, for example sha256:…. Set it in production, because anybody with write
+  # Tag of the image. Ignored if digest is set. Defaults to the appVersion of the chart.
+  tag: ""
+  # Digest of the image, for example sha256:…. Set it in production, because anyone with write
   # access to the registry can move a tag. Defaults to the tag.
   digest: ""
   # imagePullPolicy of the Pods. Defaults to the default of Kubernetes.
@@ -21,7 +21,23 @@ image:
 # Image pull Secrets in the namespace of the release, as a list of {name: …}.
 imagePullSecrets: []
 
-# More labels of all objects and Pods of the chart.
+# Name prefix of the Deployments, PDBs, NetworkPolicies, monitoring objects and the web UI.
+# ServiceAccounts and cluster-scoped objects keep their names, because the admission policies
+# refer to them. Defaults to countersign.
+fullnameOverride: ""
+
+# The CustomResourceDefinitions.
+crds:
+  # Install and upgrade the CRDs. Disable this if you apply config/crd separately. Disabling it
+  # deletes no CRD.
+  enabled: true
+
+# Existing namespaces in which Releases can run. The operator and the webhook then have no access
+# to Secrets, ConfigMaps or workloads in other namespaces. If empty, they watch all namespaces
+# (docs/security/permissions.md).
+watchNamespaces: []
+
+# Additional labels of all objects and Pods of the chart.
 commonLabels: {}
 
 # The ServiceAccount of the operator.
@@ -30,26 +46,28 @@ serviceAccount:
   # may write to audit.bucket.
   annotations: {}
 
-# How people sign in, which decides whose votes count: eks, gke, aks, openshift, rancher, or
-# certificates for client certificates. Leave it empty for OpenID Connect (docs/security/authentication.md).
+# How users authenticate, which decides whose approvals count: eks, gke, aks, openshift, rancher,
+# or certificates for client certificates. Leave it empty for OIDC
+# (docs/security/authentication.md).
 platform: ""
 
-# Accept requests that an access proxy such as Teleport or Tailscale sends in the name of a
-# person. Everybody who may impersonate users can then vote in any name (docs/security/authentication.md).
+# Accept requests that an access proxy such as Teleport or Tailscale sends by impersonation.
+# Anyone with the permission to impersonate can then approve as any user
+# (docs/security/authentication.md).
 trustImpersonation: false
 
-# More proofs of a personal login: keys of the user's extra information, each with the beginning
-# of its value (docs/security/authentication.md).
+# Additional proofs of personal credentials: keys of userInfo.extra, each with a prefix of its
+# value (docs/security/authentication.md).
 logins: {}
 
-# Regular expression for the whole usernames of people. All other users are programs: they cannot
-# vote, and their changes have an unknown author. Empty means email addresses and the default of
-# the platform (docs/security/authentication.md).
+# Regular expression that matches the whole usernames of people. All other users are automation:
+# they cannot approve, and their changes have an unknown author. Empty means email addresses and
+# the default of the platform (docs/security/authentication.md).
 people: ""
 
-# Regular expression for the whole usernames of programs that the value people also matches, such
-# as a pipeline with an email address.
-programs: ""
+# Regular expression that matches the whole usernames of automation that the value people would
+# also match, such as a pipeline with an email address.
+automation: ""
 
 # The Deployment that reconciles Releases. One of its replicas is the leader.
 operator:
@@ -58,7 +76,7 @@ operator:
   # Resource requests and limits of the container. The Go garbage collector also uses the memory
   # limit.
   resources: {"requests": {"cpu": "100m", "memory": "64Mi"}, "limits": {"memory": "256Mi"}}
-  # More labels of the Pods.
+  # Additional labels of the Pods.
   podLabels: {}
   # Annotations of the Pods.
   podAnnotations: {}
@@ -67,12 +85,16 @@ operator:
   podSecurityContext: {"runAsNonRoot": true, "seccompProfile": {"type": "RuntimeDefault"}}
   # Security context of the container.
   containerSecurityContext: {"allowPrivilegeEscalation": false, "readOnlyRootFilesystem": true, "capabilities": {"drop": ["ALL"]}}
-  # More environment variables of the container, such as HTTPS_PROXY.
+  # Additional command-line flags of the container.
+  extraArgs: []
+  # Additional volumes of the Pods, for example with a private CA certificate.
+  extraVolumes: []
+  # Additional volume mounts of the container.
+  extraVolumeMounts: []
+  # Topology spread constraints of the Pods. If empty, the Pods are spread across nodes.
+  topologySpreadConstraints: []
+  # Additional environment variables of the container, such as HTTPS_PROXY.
   extraEnv: []
-  # More volumes of the Pods, for example with the CA certificate of your bucket.
-  volumes: []
-  # Mounts of these volumes in the container.
-  volumeMounts: []
   # Node labels that the Pods require. Use nodes without tenant workloads to protect the
   # operator's token.
   nodeSelector: {}
@@ -92,14 +114,14 @@ operator:
   # Defaults to 7 days.
   keyOverlap: ""
 
-# The Deployment that records authors and signs votes. All of its replicas serve requests.
+# The Deployment that records authors and signs approvals. All of its replicas serve requests.
 webhook:
-  # Number of Pods. If none answers, nobody can change a Release, but automatic rollbacks still
-  # work.
+  # Number of Pods. If none is available, Releases cannot be changed, but automatic rollbacks
+  # still work.
   replicas: 2
   # Requests and limits of the container.
   resources: {"requests": {"cpu": "100m", "memory": "64Mi"}, "limits": {"memory": "256Mi"}}
-  # More labels of the Pods.
+  # Additional labels of the Pods.
   podLabels: {}
   # Annotations of the Pods.
   podAnnotations: {}
@@ -108,7 +130,15 @@ webhook:
   podSecurityContext: {"runAsNonRoot": true, "seccompProfile": {"type": "RuntimeDefault"}}
   # Security context of the container.
   containerSecurityContext: {"allowPrivilegeEscalation": false, "readOnlyRootFilesystem": true, "capabilities": {"drop": ["ALL"]}}
-  # More environment variables of the container, such as HTTPS_PROXY.
+  # Additional command-line flags of the container.
+  extraArgs: []
+  # Additional volumes of the Pods, for example with a private CA certificate.
+  extraVolumes: []
+  # Additional volume mounts of the container.
+  extraVolumeMounts: []
+  # Topology spread constraints of the Pods. If empty, the Pods are spread across nodes.
+  topologySpreadConstraints: []
+  # Additional environment variables of the container, such as HTTPS_PROXY.
   extraEnv: []
   # The ServiceAccount of the webhook.
   serviceAccount:
@@ -124,8 +154,8 @@ webhook:
   # Port of the Pods. Choose one that the API server can reach: on private GKE clusters, 10250
   # needs no firewall rule.
   port: 9443
-  # Run the Pods in the network of their nodes. EKS needs this with a custom network plugin,
-  # because its API server cannot reach Pods then.
+  # Run the Pods in the host network. EKS needs this with a custom CNI plugin, because its API
+  # server cannot reach Pods then.
   hostNetwork: false
 
 # Log level of both Deployments. Defaults to info.
@@ -138,15 +168,15 @@ priorityClassName: "system-node-critical"
 podDisruptionBudget:
   # Create a PodDisruptionBudget for each Deployment. Set it to false for a single replica,
   # because the budget would block node drains.
-  create: true
+  enabled: true
 
 # NetworkPolicies for the Pods of both Deployments.
 networkPolicy:
   # Create NetworkPolicies that allow connections to the webhook and metrics ports only. Outgoing
   # traffic is not restricted, because checks connect to Pods in all namespaces.
-  create: true
-  # Addresses of the API servers, for example 10.0.0.1/32. Only they can then connect to the
-  # webhook. If empty, every Pod can.
+  enabled: true
+  # CIDRs of the API servers, for example 10.0.0.1/32. Only they can then connect to the webhook.
+  # If empty, every Pod can.
   apiServers: []
   # Namespaces whose Pods collect metrics, such as monitoring. Pods of other namespaces then
   # cannot connect to the metrics port. Empty allows all Pods to connect.
@@ -154,15 +184,15 @@ networkPolicy:
 
 # The initial ApprovalPolicy.
 firstPolicy:
-  # Create the ApprovalPolicy named default if it does not exist. Upgrades and uninstalls do not
-  # change it.
-  create: true
+  # Create the ApprovalPolicy named default if it does not exist. Upgrades and uninstallations do
+  # not change it. Argo CD skips it.
+  enabled: true
   # Existing namespaces that the policy covers.
   namespaces: ["default"]
   # How many people, other than the authors, have to approve a release.
   approvals: 1
-  # Groups whose members can approve. The chart gives them ClusterRole countersign-release-approver in these
-  # namespaces. If empty, you bind this role yourself.
+  # Groups whose members can approve. The chart gives them ClusterRole
+  # countersign-release-approver in these namespaces. If empty, you bind this role yourself.
   groups: []
 
 # Objects for the Prometheus Operator.
@@ -170,7 +200,7 @@ serviceMonitor:
   # Create a ServiceMonitor for both Deployments. Bind the ServiceAccount of Prometheus to
   # ClusterRole countersign-metrics. The Prometheus Operator also needs to read Secret
   # countersign-webhook-certificate.
-  create: false
+  enabled: false
   # Labels that Prometheus selects it by.
   labels: {}
   # Scrape interval, for example 30s. Defaults to the interval of Prometheus.
@@ -179,14 +209,14 @@ serviceMonitor:
 # Objects for the Prometheus Operator.
 prometheusRule:
   # Create a PrometheusRule with the alerts in docs/operations/monitoring.md.
-  create: false
+  enabled: false
   # Labels that Prometheus selects it by.
   labels: {}
 
 # Dashboard for Grafana.
 dashboard:
   # Create a ConfigMap with the dashboard.
-  create: false
+  enabled: false
   # Labels that the Grafana sidecar selects it by.
   labels: {"grafana_dashboard": "1"}
 
@@ -196,49 +226,50 @@ traces:
   # empty, no traces are sent.
   endpoint: ""
 
-# The records for auditors (docs/security/audit-trail.md).
+# The audit trail (docs/security/audit-trail.md).
 audit:
-  # Address of an S3 bucket, as https://HOST/BUCKET/PREFIX. If empty, records stay only in the
+  # URL of an S3 bucket, as https://HOST/BUCKET/PREFIX. If empty, AuditRecords stay only in the
   # cluster.
   bucket: ""
   # Secret with the variables for the bucket, such as AWS_ACCESS_KEY_ID. If empty, the operator
   # uses the identity of its Pod.
   secret: ""
-  # Bound for the records in the cluster, for example 500Mi. Defaults to 100Mi.
+  # Maximum size of the AuditRecords in the cluster, for example 500Mi. Defaults to 100Mi.
   maxSize: ""
 
-# Messages to Slack or Teams about needed votes, promotions, rollbacks, vetoes and break-glass
-# (docs/operations/chat.md).
+# Messages to Slack or Teams about required approvals, promotions, rollbacks, vetoes and
+# break-glass (docs/operations/chat.md).
 chat:
   # Channels, for example [{slack: URL}] or [{namespaces: [shop-*], teams: URL}]. A channel
   # without namespaces gets all messages.
   channels: []
-  # Secret in the namespace of the release that has this list in its entry channels.yaml. Use it
-  # instead of channels to keep the addresses out of Git.
+  # Secret in the namespace of the release that has this list in its key channels.yaml. Use it
+  # instead of channels to keep the webhook URLs out of Git.
   secret: ""
 
 # Events of Releases as CloudEvents to an HTTP endpoint (docs/operations/monitoring.md).
 notifications:
   # URL that receives the events. If empty, no events are sent.
   url: ""
-  # Secret in the namespace of the release. Its entry key signs the events.
+  # Secret in the namespace of the release. Its key named key signs the events.
   secret: "countersign-notifications"
-  # Trust only the certificate authorities in entry ca.crt of that Secret.
+  # Trust only the CA certificates in the key ca.crt of that Secret.
   ca: false
-  # Event reasons to send, for example RolledBack (docs/operations/monitoring.md). Defaults to all.
+  # Event reasons to send, for example RolledBack (docs/operations/monitoring.md). Defaults to
+  # all.
   reasons: []
   # How long to retry an event before it is dropped, for example 1h. Defaults to 15 minutes.
   retryFor: ""
 
-# Web pages for people without kubectl (docs/operations/web-ui.md).
+# The web UI (docs/operations/web-ui.md).
 web:
   # Create the Deployment and the Service countersign-web. It requires url, issuer, clientID and
   # the Secret.
   enabled: false
-  # Address at which people open the pages, for example https://countersign.example.com. Events
-  # and notifications link to it.
+  # External URL of the web UI, for example https://countersign.example.com. Events and
+  # notifications link to it.
   url: ""
-  # URL of the OpenID Connect issuer that the API server trusts.
+  # URL of the OIDC issuer that the API server trusts.
   issuer: ""
   # ID of the client at the issuer. The API server has to accept it as an audience.
   clientID: ""
@@ -246,21 +277,31 @@ web:
   scopes: ["email", "profile"]
   # Send the access token to the API server instead of the ID token.
   accessToken: false
-  # Secret with the entry cookie-key, and optionally client-secret and the issuer's ca.crt.
+  # Secret with the key cookie-key, and optionally client-secret and the issuer's ca.crt.
   secret: "countersign-web"
   # Name of the cluster in the header of each page.
   clusterName: ""
-  # Namespaces in the inbox of people who may not list the Releases of the whole cluster. Defaults
-  # to firstPolicy.namespaces.
+  # Namespaces in the inbox of users who may not list Releases cluster-wide. Defaults to
+  # watchNamespaces, or else to firstPolicy.namespaces.
   namespaces: []
-  # Namespaces of your Ingress controller or Gateway. Only their Pods can then connect to the
-  # pages. Empty allows all Pods to connect.
+  # An Ingress for the host of web.url.
+  ingress:
+    # Create the Ingress.
+    enabled: false
+    # IngressClass of the Ingress. Defaults to the cluster's default class.
+    className: ""
+    # Annotations of the Ingress, for example for cert-manager.
+    annotations: {}
+    # Secret with the TLS certificate. Defaults to the Ingress controller's default certificate.
+    tlsSecretName: ""
+  # Namespaces of your Ingress controller or Gateway. Only their Pods can then connect to the web
+  # UI. Empty allows all Pods to connect.
   ingressNamespaces: []
   # Number of Pods. They share no state.
   replicas: 2
   # Requests and limits of the container.
   resources: {"requests": {"cpu": "50m", "memory": "64Mi"}, "limits": {"memory": "512Mi"}}
-  # More labels of the Pods.
+  # Additional labels of the Pods.
   podLabels: {}
   # Annotations of the Pods.
   podAnnotations: {}
@@ -269,9 +310,17 @@ web:
   podSecurityContext: {"runAsNonRoot": true, "seccompProfile": {"type": "RuntimeDefault"}}
   # Security context of the container.
   containerSecurityContext: {"allowPrivilegeEscalation": false, "readOnlyRootFilesystem": true, "capabilities": {"drop": ["ALL"]}}
-  # More environment variables of the container, such as HTTPS_PROXY.
+  # Additional command-line flags of the container.
+  extraArgs: []
+  # Additional volumes of the Pods, for example with a private CA certificate.
+  extraVolumes: []
+  # Additional volume mounts of the container.
+  extraVolumeMounts: []
+  # Topology spread constraints of the Pods. If empty, the Pods are spread across nodes.
+  topologySpreadConstraints: []
+  # Additional environment variables of the container, such as HTTPS_PROXY.
   extraEnv: []
-  # The ServiceAccount of the web pages.
+  # The ServiceAccount of the web UI.
   serviceAccount:
     # Annotations of the ServiceAccount.
     annotations: {}

@@ -3,8 +3,8 @@
 
 // Command countersign-web serves the optional web pages (docs/operations/web-ui.md). The image has it as /web.
 //
-// It is a separate program, because HTML templates keep the Go linker from removing unused methods. With the
-// pages in their binary, the operator and the webhook would each need about 27 MiB more.
+// It is a separate binary, because HTML templates keep the Go linker from removing unused methods. With the
+// web UI in their binary, the operator and the webhook would each need about 27 MiB more.
 package main
 
 import (
@@ -53,7 +53,7 @@ func main() {
 	o := &options{}
 	flags := flag.NewFlagSet("countersign-web", flag.ExitOnError)
 	inCluster := "https://" + net.JoinHostPort(os.Getenv("KUBERNETES_SERVICE_HOST"), os.Getenv("KUBERNETES_SERVICE_PORT"))
-	flags.StringVar(&o.oidc.URL, "url", "", "address at which people open the pages, such as https://countersign.example.com")
+	flags.StringVar(&o.oidc.URL, "url", "", "external URL of the web UI, such as https://countersign.example.com")
 	flags.StringVar(&o.oidc.Issuer, "issuer", "", "URL of the OpenID Connect issuer")
 	flags.StringVar(&o.oidc.ClientID, "client-id", "", "ID of the client at the issuer")
 	flags.StringVar(&o.scopes, "scopes", "email profile", "scopes in addition to openid, separated by spaces")
@@ -65,11 +65,11 @@ func main() {
 		"file with the CA certificates of the API server")
 	flags.StringVar(&o.site.Cluster, "cluster-name", "", "name of the cluster in the header of each page")
 	flags.StringVar(&o.site.SystemNamespace, "namespace", "countersign-system", "namespace of the operator")
-	flags.StringVar(&o.namespaces, "namespaces", "", "namespaces for people who may not list all Releases, separated by spaces")
+	flags.StringVar(&o.namespaces, "namespaces", "", "namespaces for users who cannot list all Releases, separated by spaces")
 	flags.StringVar(&o.logins, "logins", identity.DefaultLogins, "the same value as for the operator")
 	flags.StringVar(&o.people, "people", identity.DefaultPeople, "the same value as for the operator")
-	flags.StringVar(&o.programs, "programs", "", "the same value as for the operator")
-	flags.StringVar(&o.address, "bind-address", ":8080", "address for the pages, without TLS")
+	flags.StringVar(&o.programs, "automation", "", "the same value as for the operator")
+	flags.StringVar(&o.address, "bind-address", ":8080", "listen address of the web UI, without TLS")
 	flags.StringVar(&o.healthAddress, "health-probe-bind-address", ":8081", "address for /healthz and /metrics")
 	serve.Main(flags, o.run)
 }
@@ -124,14 +124,14 @@ func (o *options) run(ctx context.Context) error {
 	}
 	// The metrics need no login, because this process could not verify one. They name no people and no Releases.
 	times := prometheus.NewHistogramVec(prometheus.HistogramOpts{
-		Name: "countersign_web_request_duration_seconds", Help: "Time to answer a request for a web page.",
+		Name: "countersign_web_request_duration_seconds", Help: "Duration of requests to the web UI.",
 	}, []string{"code", "method"})
 	prometheus.MustRegister(times)
 	health := http.NewServeMux()
 	health.Handle("GET /metrics", promhttp.Handler())
 	health.HandleFunc("GET /healthz", func(http.ResponseWriter, *http.Request) {})
 
-	site, err := serve.Listen("the pages", o.address, nil, promhttp.InstrumentHandlerDuration(times, handler))
+	site, err := serve.Listen("the web UI", o.address, nil, promhttp.InstrumentHandlerDuration(times, handler))
 	if err != nil {
 		return err
 	}

@@ -320,10 +320,10 @@ func TestErrorsNameTheNextStep(t *testing.T) {
 		{"an expired login", failing(&v1alpha2.Release{}, apierrors.NewUnauthorized("Unauthorized")), "status shop", false, []string{"Log in again", "kubectl auth whoami"}},
 		{"a login that cannot be had", failing(&v1alpha2.Release{}, errors.New("getting credentials: exec: exit status 1")), "status shop", false, []string{"Log in again"}},
 		{"no right to look", failing(&v1alpha2.Release{}, forbidden("releases")), "status shop", false,
-			[]string{"you are not allowed to get releases in namespace shop", "kubectl create rolebinding bob-release-viewer -n shop --clusterrole=countersign-release-viewer --user=bob@example.com"}},
+			[]string{"you are not allowed to get releases in namespace shop", "kubectl create rolebinding bob-countersign-release-viewer -n shop --clusterrole=countersign-release-viewer --user=bob@example.com"}},
 		{"no right to look further", failing(&appsv1.Deployment{}, forbidden("deployments")), "status shop", true, []string{"AwaitingApproval", "Ask an administrator for ClusterRole view"}},
 		{"no right to write", denied, "abort shop", false, []string{"you are not allowed to patch releases", "--clusterrole=countersign-release-approver --user=bob@example.com"}},
-		{"a webhook that is silent", silent, "abort shop", false, []string{"the webhook does not answer", "Rollbacks still work"}},
+		{"a webhook that is silent", silent, "abort shop", false, []string{"the webhook does not respond", "Rollbacks still work"}},
 		{"no such cluster", failing(&v1alpha2.Release{}, errors.New("dial tcp: connection refused")), "status shop", false, []string{"kubectl cluster-info"}},
 		{"no such Release", interceptor.Funcs{}, "status shap", false, []string{"Release shap not found in namespace shop", "Releases in this namespace: shop"}},
 		{"no name", interceptor.Funcs{}, "diff", false, []string{"kubectl countersign diff RELEASE"}},
@@ -375,7 +375,7 @@ func TestRights(t *testing.T) {
 			[]string{"You can approve this candidate", "carol@example.com"}},
 		{"no role", v1alpha2.ApprovalRule{Approvers: v1alpha2.ByRBAC}, func(authorizationv1.ResourceAttributes) bool { return false }, []string{"You cannot approve it: no rule names bob@example.com"}},
 		{"sec/73 everything", v1alpha2.ApprovalRule{Approvers: v1alpha2.ByRBAC}, func(what authorizationv1.ResourceAttributes) bool { return what.Namespace == "shop" },
-			[]string{"You cannot approve it: bob@example.com may do everything in namespace shop", "--clusterrole=countersign-release-approver"}},
+			[]string{"You cannot approve it: bob@example.com has every permission in namespace shop", "--clusterrole=countersign-release-approver"}},
 	} {
 		t.Run(row.name, func(t *testing.T) {
 			row.rule.Name, row.rule.RequiredApprovals = "owner", 1

@@ -44,10 +44,10 @@ func main() {
 	}
 }
 
-// completerName is the program that kubectl runs to complete the arguments of this plugin. A link with this name is enough.
+// completerName is the executable that kubectl runs to complete the arguments of this plugin. A link with this name is enough.
 const completerName = "kubectl_complete-countersign"
 
-// argumentsOf returns the arguments for the root command. commandLine begins with the name of the program.
+// argumentsOf returns the arguments for the root command. commandLine begins with the name of the executable.
 func argumentsOf(commandLine []string) []string {
 	if strings.TrimSuffix(filepath.Base(commandLine[0]), ".exe") == completerName {
 		return append([]string{cobra.ShellCompRequestCmd}, commandLine[1:]...)

@@ -20,7 +20,7 @@ func TestUnclearSelections(t *testing.T) {
 	for args, says := range map[string]string{
 		"approve":                       "a Release name, --selector or --all-namespaces is required",
 		"rollback --contexts a,b":       "a Release name, --selector or --all-namespaces is required",
-		"approve shop -l a=b":           "names and --selector exclude each other",
+		"approve shop -l a=b":           "names and --selector are mutually exclusive",
 		"rollback -A --yes --selector=": "--selector is empty",
 		"rollback shop --contexts=":     "--contexts has an empty name",
 		"approve shop --contexts a,,b":  "--contexts has an empty name",

@@ -6,7 +6,7 @@
 #
 #   kubectl create rolebinding approvers -n default --clusterrole=countersign-release-approver --user=bob@example.com
 #
-# Nobody has this role at first, not even a cluster administrator. Other namespaces have no policy,
+# No user has this role at first, not even a cluster administrator. Other namespaces have no policy,
 # so nothing is promoted there. Add them here, or create another policy. If several policies match a
 # namespace, all of them apply (docs/user-guide/policies.md).
 apiVersion: countersign.dev/v1alpha2

@@ -1,7 +1,7 @@
 # Copyright The Countersign Authors.
 # SPDX-License-Identifier: Apache-2.0
 
-# The fields of a Release that kustomize changes. It finds images by itself.
+# The fields of a Release that kustomize changes. It finds images automatically.
 nameReference:
 - kind: Service
   version: v1

@@ -41,7 +41,7 @@ spec:
             app.kubernetes.io/component: operator
       containers:
       - name: operator
-        image: countersign.local/operator:v1
+        image: countersign.local/operator:v0.4.0
         args:
         - --webhook=false
         - --namespace=$(NAMESPACE)

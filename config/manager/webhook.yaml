@@ -40,7 +40,7 @@ spec:
             app.kubernetes.io/component: webhook
       containers:
       - name: webhook
-        image: countersign.local/operator:v1
+        image: countersign.local/operator:v0.4.0
         args:
         - --controller=false
         - --namespace=$(NAMESPACE)

@@ -2,8 +2,8 @@
 # SPDX-License-Identifier: Apache-2.0
 
 # For a Prometheus without the Prometheus Operator: add this job to its configuration. It scrapes each Pod, because only
-# the leading operator reports Releases. The account of Prometheus needs the ClusterRole countersign-metrics, and
-# the right to list Pods in this namespace.
+# the leading operator reports Releases. Prometheus' service account needs the ClusterRole countersign-metrics, and
+# permission to list Pods in this namespace.
 scrape_configs:
 - job_name: countersign
   scheme: https

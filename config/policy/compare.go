@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	admissionregistrationv1 "k8s.io/api/admissionregistration/v1"
+	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/equality"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -190,14 +191,15 @@ func normalizeWebhooks(webhooks []admissionregistrationv1.MutatingWebhook) []adm
 }
 
 // withoutExclusions removes the expressions that leave out namespaces. Managed clusters add these for
-// their own namespaces. They do not weaken the gate: the policies refuse all changes and votes that
-// the webhook has not signed.
+// their own namespaces. They do not weaken the gate: the policies deny all changes and votes that the
+// webhook has not signed.
 func withoutExclusions(s *metav1.LabelSelector) *metav1.LabelSelector {
 	if s == nil {
 		return &metav1.LabelSelector{}
 	}
 	s.MatchExpressions = slices.DeleteFunc(s.MatchExpressions, func(e metav1.LabelSelectorRequirement) bool {
-		return e.Operator == metav1.LabelSelectorOpNotIn || e.Operator == metav1.LabelSelectorOpDoesNotExist
+		isWatchList := e.Key == corev1.LabelMetadataName && s.MatchLabels != nil // the chart's value watchNamespaces
+		return isWatchList || e.Operator == metav1.LabelSelectorOpNotIn || e.Operator == metav1.LabelSelectorOpDoesNotExist
 	})
 	return s
 }

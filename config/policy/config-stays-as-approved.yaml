@@ -1,11 +1,11 @@
 # Copyright The Countersign Authors.
 # SPDX-License-Identifier: Apache-2.0
 
-# Rule: the configuration of a Release stays as people approved it, and nobody can hide who changed it.
+# Rule: the configuration of a Release stays as approved, and no user can hide who changed it.
 #
-# Pods of a Release use copies of ConfigMaps and Secrets, which people approved. Only the operator
-# creates and deletes these copies. This policy refuses to change their data, and to add their label
-# to other objects. Others can write their own labels, annotations and finalizers.
+# Pods of a Release use approved snapshots of ConfigMaps and Secrets. Only the operator creates and
+# deletes these snapshots. This policy denies changing their data, and adding their label to other
+# objects. Others can write their own labels, annotations and finalizers.
 #
 # A kubelet reads an immutable object only once, and finds it by its name. So only the operator can
 # create objects with .countersign-copy in their name, as the names of copies have.
@@ -15,8 +15,8 @@
 # The Secrets in which the operator stores hooks have the label of copies too.
 #
 # The webhook records who changes other ConfigMaps and Secrets, the ports of Services, and hook Jobs, with one signed
-# entry for each change. Everybody who can connect to it can get such entries. So people can add only one
-# entry, which has to have their own name.
+# entry for each change. Anyone who can connect to it can get such entries. So a user can add only one entry, which
+# must have their own name.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -123,7 +123,7 @@ spec:
       !variables.newName.contains('.countersign-copy')
     messageExpression: >-
       'You cannot create ' + request.kind.kind + ' ' + variables.name + ', because names with .countersign-copy ' +
-      'belong to the copies of Countersign: use another name'
+      'are reserved for snapshots: use another name'
   - expression: >-
       variables.newReceipts in ['', variables.oldReceipts] ||
       variables.newReceipts.startsWith('v1 ' + request.userInfo.username + ' ') &&
@@ -138,8 +138,8 @@ spec:
     messageExpression: >-
       variables.name.endsWith('.countersign-hook') ?
       'You cannot ' + request.operation.lowerAscii() + ' Secret ' + variables.name + ', in which Countersign stores a hook: ' +
-      'the operator deletes it within about an hour when no step names that hook' :
-      'You cannot ' + request.operation.lowerAscii() + ' ' + request.kind.kind + ' ' + variables.name + ', a copy that ' +
+      'the operator deletes it within about an hour when no jobRef names that hook' :
+      'You cannot ' + request.operation.lowerAscii() + ' ' + request.kind.kind + ' ' + variables.name + ', a snapshot that ' +
       'the Pods of Release ' + variables.release + ' use: change the original instead, with kubectl edit ' +
       request.kind.kind.lowerAscii() + ' ' + variables.source + ' -n ' + request.namespace
 ---

@@ -1,7 +1,7 @@
 # Copyright The Countersign Authors.
 # SPDX-License-Identifier: Apache-2.0
 
-# Rule: the Jobs and CronJobs of a Release run only what people approved, and nobody can forge their results.
+# Rule: the Jobs and CronJobs of a Release run only approved content, and no user can forge their results.
 #
 # A check passes if its Job succeeds. Only the operator creates and deletes such Jobs, and only
 # Kubernetes writes their results. Others can write their own labels, annotations, finalizers and
@@ -123,7 +123,7 @@ spec:
   - expression: "!variables.isJob || variables.ofCronJob || variables.allowed"
     messageExpression: >-
       'You cannot ' + request.operation.lowerAscii() + ' Job ' + variables.name + ', because the labels ' +
-      'countersign.dev/* mark the checks and steps of a Release: remove these labels, or retry the candidate with kubectl ' +
+      'countersign.dev/* mark the Jobs of a Release: remove these labels, or retry the candidate with kubectl ' +
       'countersign retry ' + variables.release
   - expression: >-
       variables.isJob || request.userInfo.username == variables.operator || variables.keepsMetadata && object.spec == oldObject.spec ||

@@ -57,8 +57,8 @@ spec:
     expression: "object != null && has(object.metadata.annotations) ? object.metadata.annotations[?'countersign.dev/epoch'].orValue('') : ''"
   - name: oldEpoch
     expression: "oldObject != null && has(oldObject.metadata.annotations) ? oldObject.metadata.annotations[?'countersign.dev/epoch'].orValue('') : ''"
-  # The old epoch is not one of the operator if it is missing, or larger by more than a billion. Somebody
-  # can write such a number only while this policy is missing.
+  # The old epoch is not one of the operator if it is missing, or larger by more than a billion. Such a
+  # number can be written only while this policy is missing.
   - name: epochGrows
     expression: >-
       variables.newEpoch.matches('^[0-9]{1,18}$') && (!variables.oldEpoch.matches('^[0-9]{1,18}$') ||

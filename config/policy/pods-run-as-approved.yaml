@@ -4,8 +4,8 @@
 # Rule: the Pods of a Release stay as people approved them, and no other Pod can pass for one of them.
 #
 # Services select the Pods of a Release by the labels countersign.dev/*. Only ReplicaSets can create
-# Pods with these labels, and nobody can change the approved containers. The Pods of Jobs have
-# no routing labels, so no Service selects them.
+# Pods with these labels, and no user can change the approved containers. The Pods of Jobs have no
+# routing labels, so no Service selects them.
 #
 # Only the operator can remove the routing labels, and only from a terminating Pod. That takes the Pod out of its
 # Services, whatever its finalizers and grace period. It keeps the Release's label, so this policy still protects it.
@@ -60,7 +60,7 @@ spec:
   - name: ownerControllers
     expression: "variables.replicaSetControllers + ['system:serviceaccount:kube-system:generic-garbage-collector']"
   # Accounts that write the status of Pods, besides kubelets and Kubernetes' controllers. Add other
-  # programs that act as a kubelet.
+  # components that act as a kubelet.
   - name: statusWriters
     expression: "['system:kube-controller-manager', 'system:kube-scheduler']"
   - name: writesStatus
@@ -101,7 +101,7 @@ spec:
       l.all(k, k == 'countersign.dev/role' || variables.newLabels[?k] == variables.oldLabels[?k]))
   - name: relabels
     expression: variables.unroutes || variables.setsRole
-  # The Pod's spec as text, if somebody changes labels or annotations. The Pod may read them.
+  # The Pod's spec as text, if the request changes labels or annotations. The Pod may read them.
   - name: specText
     expression: >-
       request.operation != 'UPDATE' || variables.writesStatus || variables.relabels ||
@@ -133,7 +133,7 @@ spec:
     messageExpression: >-
       'You cannot change the labels countersign.dev/* and pod-template-hash of Pod ' + variables.name + ', because they ' +
       'select the Pods of a Release: to remove the Pod, run kubectl delete pod ' + variables.name
-  # This Pod pulls images before anybody has approved them, and must run nothing.
+  # This Pod pulls images before they are approved, and must run nothing.
   - expression: >-
       request.operation != 'CREATE' || variables.binds || !('countersign.dev/pin' in variables.newLabels) ||
       dyn(object).spec.?initContainers.orValue([]).size() == 0 &&
@@ -159,9 +159,9 @@ spec:
       (!variables.specText.contains('metadata.labels') || variables.approvedKeys.all(k, variables.newLabels[?k] == variables.oldLabels[?k]))
     messageExpression: >-
       'You cannot change the labels and annotations that Pod ' + variables.name + ' reads through the downward API, ' +
-      'because people approved them: change the Release instead, with kubectl edit release ' + variables.release
+      'because approvals cover them: change the Release instead, with kubectl edit release ' + variables.release
   # Services select a Pod by the labels of its template too, but its ReplicaSet does not. A Pod without such a label would
-  # get no traffic and no successor. Nobody can restore a label that the operator has removed from a terminating Pod.
+  # get no traffic and no successor. No user can restore a label that the operator has removed from a terminating Pod.
   - expression: >-
       !variables.withinLimits || variables.specText == '' || !('pod-template-hash' in variables.oldLabels) ||
       variables.approvedKeys.all(k, !(k in variables.oldLabels) && !has(oldObject.metadata.deletionTimestamp) ||
@@ -185,7 +185,7 @@ spec:
       (object.spec.containers.map(c, c.image) == oldObject.spec.containers.map(c, c.image) &&
       object.spec.?initContainers.orValue([]).map(c, c.image) == oldObject.spec.?initContainers.orValue([]).map(c, c.image))
     messageExpression: >-
-      'You cannot change the images of Pod ' + variables.name + ', because people approved them: change the Release ' +
+      'You cannot change the images of Pod ' + variables.name + ', because approvals cover them: change the Release ' +
       'instead, with kubectl edit release ' + variables.release
   - expression: >-
       request.operation != 'UPDATE' ||

@@ -40,9 +40,9 @@ func TestParametersCannotBeMultiplied(t *testing.T) {
 }
 
 // TestOtherNamespacesPayNothing checks that only the guards of Countersign's own objects, of the label and of addresses
-// apply everywhere. A policy with a parameter selects namespaces itself, because without the parameter's
-// definition it refuses each request that it matches. The others leave that to their bindings, which
-// the API server looks at only for their resources.
+// apply everywhere. A policy with a parameter selects namespaces itself, because without the parameter's CRD it denies
+// each request that it matches. The others leave that to their bindings, which the API server looks at only for their
+// resources.
 func TestOtherNamespacesPayNothing(t *testing.T) {
 	everywhere := []string{
 		"votes-are-personal", "requests-name-their-sender", "releases-and-policies-stay-usable",

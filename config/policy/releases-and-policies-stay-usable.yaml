@@ -1,7 +1,8 @@
 # Copyright The Countersign Authors.
 # SPDX-License-Identifier: Apache-2.0
 
-# Rule: nobody can disable a Release or an ApprovalPolicy by editing it, neither by having it deleted nor by its size.
+# Rule: no user can disable a Release or an ApprovalPolicy by editing it, neither by having it deleted nor by its
+# size.
 #
 # Releases and ApprovalPolicies enforce approvals, so deleting them requires the verb delete. There
 # is a way around it: Kubernetes deletes an object when its owner does not exist. Changing
@@ -9,7 +10,7 @@
 # annotations by which tools find the objects that they prune.
 #
 # Before a Release is deleted, the operator records that, and leaves the application to its Services. Without
-# the finalizer, the ReleaseIndex would forget their names, and nobody could delete the Deployments.
+# the finalizer, the ReleaseIndex would forget their names, and the Deployments could not be deleted.
 #
 # Other policies check each annotation of a Release, so this policy limits their number. The webhook
 # limits the size of a Release. It keeps the specs of all ApprovalPolicies in memory, so this policy

@@ -1,10 +1,10 @@
 # Copyright The Countersign Authors.
 # SPDX-License-Identifier: Apache-2.0
 
-# Rule: people vote only for themselves, and nobody can hide who changed a Release.
+# Rule: users approve and reject only as themselves, and no user can hide who changed a Release.
 #
-# This policy binds votes, receipts, comments and the list of authors to the user that the API server
-# authenticated. It runs inside the API server and needs no other program.
+# This policy binds votes, signatures, comments and the list of authors to the user that the API
+# server authenticated. It runs inside the API server and needs no other component.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -20,7 +20,7 @@ spec:
       resources: [releases]
       scope: Namespaced
   matchConditions:
-  - name: few-annotations # releases-and-policies-stay-usable refuses the others
+  - name: few-annotations # releases-and-policies-stay-usable denies the others
     expression: object.metadata.?annotations.orValue({}).size() <= 512
   variables:
   - name: operator
@@ -38,16 +38,16 @@ spec:
     expression: >-
       variables.logins.filter(k, request.userInfo.?extra[?k].orValue([]).exists(v, v.startsWith(variables.logins[k]))).size() > 0 ||
       'impersonation' in variables.logins && request.userInfo.?extra[?'authentication.kubernetes.io/credential-id'].orValue([]).size() == 0
-  # The usernames of people, and the exceptions. The flags --people and --programs set the same
-  # patterns for the operator and the webhook (docs/security/authentication.md).
+  # The usernames of human users, and the exceptions. The flags --people and --automation set the
+  # same patterns for the operator and the webhook (docs/security/authentication.md).
   - name: people
     expression: r'([^:/@]+:)?[^:/@]+@[^:/@]+'
-  - name: programs
+  - name: automation
     expression: r''
   - name: person
     expression: >-
       !variables.user.startsWith('system:') && !variables.user.endsWith('.gserviceaccount.com') &&
-      variables.user.matches('^(' + variables.people + ')$') && !variables.user.matches('^(' + variables.programs + ')$')
+      variables.user.matches('^(' + variables.people + ')$') && !variables.user.matches('^(' + variables.automation + ')$')
   # Also true for client certificates. Impersonated requests have no credential ID.
   - name: identified
     expression: >-
@@ -79,7 +79,7 @@ spec:
       k.startsWith('receipts.approvals.countersign.dev/') && !(k in variables.newAnnotations) &&
       !(k.substring(9) in variables.newAnnotations) && variables.digests.all(d,
       !variables.oldAnnotations[k].contains(' ' + d + ' ') && !variables.oldAnnotations[k].contains(' reject:' + d + ' ')))
-  # Changed votes. A vote without a receipt has no effect, so everybody can remove it.
+  # Changed votes. A vote without a signature has no effect, so any user can remove it.
   - name: votes
     expression: >-
       variables.changed.filter(k, k.startsWith('approvals.countersign.dev/') && (k in variables.newAnnotations ||
@@ -162,7 +162,7 @@ spec:
       (!has(variables.status.candidate) || variables.candidateHasActiveSpec) && has(variables.status.observedGeneration) &&
       variables.status.observedGeneration == oldObject.metadata.generation
   # The user confirms a restore, or creates the Release from a backup. The webhook then signs the authors
-  # in the backup again. It also refuses programs that no ApprovalPolicy names.
+  # in the backup again. It also denies automation that no ApprovalPolicy names.
   - name: confirms
     expression: variables.changed.exists(k, k.endsWith('countersign.dev/restore') && k in variables.newAnnotations)
   - name: restores
@@ -210,7 +210,7 @@ spec:
   - expression: variables.votes.size() + variables.comments.size() == 0 || variables.personal
     messageExpression: >-
       'You cannot vote or comment on Release ' + variables.name + ', because the request does not prove that ' +
-      variables.user + ' signed in personally: do not use --as. If you do not use it, ask the platform team for a login that can vote'
+      variables.user + ' signed in personally: do not use --as. If you do not use it, ask the platform team for personal credentials'
   - expression: >-
       variables.votes.all(v, !(v in variables.newAnnotations) || (variables.digest != '' &&
       (variables.newAnnotations[v] == variables.digest || variables.newAnnotations[v] == 'reject:' + variables.digest)))
@@ -285,7 +285,7 @@ spec:
       !variables.revisionChanged || variables.user.startsWith('system:') || variables.identified
     messageExpression: >-
       'You cannot change Release ' + variables.name + ', because the request of ' + variables.user +
-      ' has no credential ID: do not use --as. If you do not use it, ask the platform team to set up your login (docs/security/authentication.md)'
+      ' has no credential ID: do not use --as. If you do not use it, ask the platform team to configure authentication (docs/security/authentication.md)'
   - expression: >-
       !variables.revisionChanged || variables.restores || (variables.newAuthors.exists(a, a == variables.user) &&
       variables.newAuthors.all(a, a == variables.user || a == 'system:certificate' || variables.oldAuthors.exists(b, b == a)) &&

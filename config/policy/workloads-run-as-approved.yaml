@@ -13,8 +13,8 @@
 # The Deployment or CronJob in spec.workloads stays paused or suspended, so that a change of its template
 # starts no Pod. The webhook restores the pause in each write. This policy holds without the webhook.
 #
-# The webhook also records who changes the template. Everybody who can connect to it can get signed
-# entries. So people can add only one entry, which has to have their own name.
+# The webhook also records who changes the template. Anyone who can connect to it can get signed
+# entries. So a user can add only one entry, which must have their own name.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -145,7 +145,7 @@ spec:
     messageExpression: >-
       'You cannot ' + request.operation.lowerAscii() + ' ' + variables.what + ', because it belongs to Release ' +
       variables.release + ': change the Release instead, or roll back or restart it with kubectl countersign'
-  # A paused Deployment keeps this request until somebody resumes it, for example the operator when a Release leaves or returns.
+  # A paused Deployment keeps this request until it is resumed, for example by the operator when a Release leaves or returns.
   - expression: >-
       variables.trusted || request.operation != 'UPDATE' ||
       variables.newAnnotations[?'deprecated.deployment.rollback.to'].orValue('') in ['', variables.oldAnnotations[?'deprecated.deployment.rollback.to'].orValue('')] ||
@@ -160,7 +160,7 @@ spec:
       bytes('%s%s'.format([variables.newLabels, variables.newAnnotations])).size() <= 65536
     messageExpression: >-
       'The labels and annotations of ' + variables.what + ' would exceed 64 KiB, so Kubernetes might fail to update it: remove some'
-  # The operator restarts Pods if this annotation names a person or a trusted program.
+  # The operator restarts Pods if this annotation names a human user or trusted automation.
   - expression: >-
       !variables.canBeTemplate && (variables.trusted || request.operation != 'UPDATE') ||
       variables.newAnnotations[?'countersign.dev/restart-request'].optMap(r, r.startsWith(request.userInfo.username + ' ') ||

@@ -7,6 +7,8 @@ resources:
 - account.yaml
 - operator.yaml
 - webhook.yaml
+- workloads.yaml
+- all-namespaces.yaml
 - probe.yaml
 - people.yaml
 - owners.yaml

@@ -35,7 +35,7 @@ rules:
 - apiGroups: [countersign.dev]
   resources: [releases]
   verbs: [get, list, watch, patch]
-# Approvers read the stored revisions, and the copies of their ConfigMaps. Deployments and Services show them
+# Approvers read the stored revisions, and the snapshots of their ConfigMaps. Deployments and Services show them
 # which Pods have the traffic. They read no Secrets.
 - apiGroups: [apps]
   resources: [deployments, controllerrevisions]
@@ -68,12 +68,12 @@ rules:
 - apiGroups: [countersign.dev]
   resources: [approvalpolicies, checktemplates]
   verbs: [get, list, watch]
-- apiGroups: [admissionregistration.k8s.io] # this policy lists the logins that can vote
+- apiGroups: [admissionregistration.k8s.io] # this policy lists the credentials that can approve
   resources: [validatingadmissionpolicies]
   resourceNames: [votes-are-personal.countersign.dev]
   verbs: [get]
 ---
-# Reads the records of all namespaces. Bind it with a ClusterRoleBinding.
+# Reads the AuditRecords of all namespaces. Bind it with a ClusterRoleBinding.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:

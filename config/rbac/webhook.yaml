@@ -1,8 +1,8 @@
 # Copyright The Countersign Authors.
 # SPDX-License-Identifier: Apache-2.0
 
-# By default, the webhook can only read. An attacker who controls it can sign votes, but the admission policies
-# still refuse votes in another person's name.
+# By default, the webhook can only read. An attacker who controls it can sign approvals, but the admission policies
+# still deny an approval in another user's name.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -15,26 +15,11 @@ rules:
 - apiGroups: [countersign.dev]
   resources: [releases]
   verbs: [get, list]
-# A receipt for a ConfigMap or Secret names the ReleaseIndex of its namespace, and a new Service can be listed there.
+# The signature on a ConfigMap or Secret names the ReleaseIndex of its namespace, and a new Service can be listed there.
 - apiGroups: [countersign.dev]
   resources: [releaseindexes]
   verbs: [list, watch]
-# The webhook refuses a new Release that would replace a running Deployment, and a source that another Release owns.
-- apiGroups: [apps]
-  resources: [deployments]
-  verbs: [get]
-- apiGroups: [batch]
-  resources: [cronjobs, jobs]
-  verbs: [get]
-# It refuses a hook as a step if the tool deletes the ServiceAccount of that hook.
-- apiGroups: [""]
-  resources: [serviceaccounts]
-  verbs: [get]
-# It warns of a Service that selects the Pods of a Release, but is not listed.
-- apiGroups: [""]
-  resources: [services]
-  verbs: [list]
-# To check RBAC rights to approve and to read metrics.
+# To check the permissions to approve and to read metrics.
 - apiGroups: [authorization.k8s.io]
   resources: [subjectaccessreviews]
   verbs: [create]
@@ -80,7 +65,7 @@ rules:
   resources: [configmaps]
   resourceNames: [countersign-trusted-keys]
   verbs: [get]
-# People who give a command learn whether an operator runs.
+# To warn a user who sends a request while no operator runs.
 - apiGroups: [coordination.k8s.io]
   resources: [leases]
   resourceNames: [countersign-operator]
@@ -101,7 +86,7 @@ subjects:
   name: countersign-webhook
 ---
 # This role lets the webhook record who deletes an optional workload. The webhook has to trust its caller for that. So bind the role only if
-# nothing but the API server can reach the webhook (docs/getting-started/installation.md#network), and use a ClusterRoleBinding.
+# nothing but the API server can reach the webhook (docs/getting-started/installation.md#network-policies-and-cni), and use a ClusterRoleBinding.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:

@@ -1,9 +1,8 @@
 # Copyright The Countersign Authors.
 # SPDX-License-Identifier: Apache-2.0
 
-# The roles of people in namespace shop. The groups have the names that the API server uses.
-# Kubernetes' role edit includes countersign-release-author, and developers need to update the Services that
-# their Releases name.
+# RBAC for the users in namespace shop. The groups have their Kubernetes names. Kubernetes' role edit
+# includes countersign-release-author, and developers need to update the Services that their Releases name.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:

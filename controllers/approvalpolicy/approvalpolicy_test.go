@@ -28,7 +28,7 @@ func TestConditionValid(t *testing.T) {
 		"only requirements": {v1alpha2.ApprovalPolicySpec{Requirements: v1alpha2.Requirements{ImageDigests: true}}, ""},
 		"a change freeze":   {v1alpha2.ApprovalPolicySpec{ChangeFreeze: &v1alpha2.ChangeFreeze{Reason: "INC-1"}}, ""},
 		"too few people": {v1alpha2.ApprovalPolicySpec{ValidFor: hour, Rules: []v1alpha2.ApprovalRule{{Name: "qa", RequiredApprovals: 2, Users: []string{"bob"}}}},
-			"p/qa needs 1 more approval, but nobody else can approve"},
+			"p/qa needs 1 more approval, but no other user can approve"},
 		"an unreadable schedule": {v1alpha2.ApprovalPolicySpec{Windows: &v1alpha2.Windows{Allow: []v1alpha2.Window{{Schedule: "0 25 * * *", Duration: hour}}}},
 			"windows.allow[0].schedule"},
 	} {

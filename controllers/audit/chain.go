@@ -7,7 +7,7 @@
 //	reconciler -> Chain.Append -> AuditRecord 000000000041 -> Keeper -> bucket
 //
 // The records form one chain, and the name of each AuditRecord is its number. If an old and a new leader both
-// append record 42, the API server refuses the second request, so the chain cannot fork. The price is that the
+// append record 42, the API server rejects the second request, so the chain cannot fork. The price is that the
 // operator stores only one record at a time.
 //
 // The Keeper runs in the leader. It writes the daily inventory, and a record for each change of a policy, of the
@@ -63,8 +63,8 @@ type Chain struct {
 	HasBucket bool
 
 	createLock sync.Once
-	// appendLock holds a value while somebody appends. It is a channel, so that a caller can stop waiting when its context
-	// ends. It protects the next four fields.
+	// appendLock holds a value while a goroutine appends. It is a channel, so that a caller can stop waiting when its
+	// context ends. It protects the next four fields.
 	appendLock chan struct{}
 	loaded     bool
 	headNumber int64
@@ -76,8 +76,8 @@ type Chain struct {
 	index index
 }
 
-// Append sets the version, number, previous hash, time and cluster of r, and stores it. Usually that is one request.
-// It never refuses a record for lack of room, but abandoned candidates have a quota. After an error the record may exist, and the
+// Append sets the version, number, previous hash, time and cluster of r, and stores it. Usually that is one request. It never
+// rejects a record for lack of capacity, but abandoned candidates have a quota. After an error the record may exist, and the
 // caller appends it again.
 func (c *Chain) Append(ctx context.Context, r *record.Record) error {
 	err := c.withAppendLock(ctx, func() error {
@@ -105,7 +105,7 @@ func (c *Chain) WhyFull() string {
 	if !c.HasBucket || c.Limit == 0 || c.totalSize() < c.Limit {
 		return ""
 	}
-	return "The cluster has no room for more audit records until the bucket accepts them. Ask the platform team to fix the bucket"
+	return "The cluster has no capacity for more audit records until the bucket accepts them. Ask the platform team to fix the bucket"
 }
 
 func (c *Chain) totalSize() int64 {
@@ -114,7 +114,7 @@ func (c *Chain) totalSize() int64 {
 	return c.index.size
 }
 
-// withAppendLock calls do when the head is known and nobody else in this process appends.
+// withAppendLock calls do when the head is known and no other goroutine in this process appends.
 func (c *Chain) withAppendLock(ctx context.Context, do func() error) error {
 	c.createLock.Do(func() { c.appendLock = make(chan struct{}, 1) })
 	select {

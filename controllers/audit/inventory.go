@@ -94,7 +94,7 @@ func (k *Keeper) collectInventory(ctx context.Context) ([]*record.Inventory, err
 			}
 		}
 
-		if !unmanaged.RulesOf(policies.Items, namespace).Apply {
+		if !unmanaged.RulesOf(policies.Items, namespace).Apply || !k.Scope.Has(namespace) {
 			continue
 		}
 		others, err := k.listUnmanagedWorkloads(ctx, namespace, releaseNames)

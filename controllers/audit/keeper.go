@@ -17,6 +17,7 @@ import (
 	"github.com/countersign/countersign/internal/approval/record"
 	"github.com/countersign/countersign/internal/rollout/world"
 	"github.com/countersign/countersign/internal/server/bucket"
+	"github.com/countersign/countersign/internal/server/scope"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	toolscache "k8s.io/client-go/tools/cache"
 	"sigs.k8s.io/controller-runtime/pkg/cache"
@@ -41,6 +42,8 @@ type Keeper struct {
 	Cache cache.Cache
 	// Pods reads Pods from the API server.
 	Pods client.Reader
+	// Scope has the watched namespaces. Defaults to all.
+	Scope scope.Scope
 	// Gate returns the result of the self-test.
 	Gate func() world.SelfTest
 	// Verifier verifies who changed a policy.
@@ -58,7 +61,7 @@ type Keeper struct {
 	pendingPolicies []policyChange
 
 	gate gateHistory
-	// lastFullReason says why the chain was full at the last call of OnFullChanged. It is empty if the chain had room.
+	// lastFullReason says why the chain was full at the last call of OnFullChanged. It is empty if the chain had capacity.
 	lastFullReason string
 	// pendingInventory has the content of the inventory records that are not written yet.
 	pendingInventory []*record.Inventory
@@ -122,7 +125,7 @@ func sleep(ctx context.Context, d time.Duration) {
 	}
 }
 
-// watchPolicies queues each policy, and then each change. A periodic comparison would miss a change that somebody reverts at once.
+// watchPolicies queues each policy, and then each change. A periodic comparison would miss a change that is reverted immediately.
 func (k *Keeper) watchPolicies(ctx context.Context) error {
 	informer, err := k.Cache.GetInformer(ctx, &v1alpha2.ApprovalPolicy{})
 	if err != nil {
@@ -250,7 +253,7 @@ func (k *Keeper) recordPendingPolicies(ctx context.Context) error {
 
 // gateHistory is what this process has seen of the gate.
 type gateHistory struct {
-	// intact is the current state of the gate.
+	// `intact` says whether the gate passes its self-test.
 	intact bool
 	// since is when the gate got this state.
 	since time.Time
@@ -259,8 +262,8 @@ type gateHistory struct {
 }
 
 // observe returns the record that the gate needs, or nil. Restarts and overload change the state of the gate for a moment,
-// so a new state has to last for settleTime. But a failed self-test gets its record at once, unless the process has just
-// started, because an installation may not be complete yet.
+// so a new state has to last for settleTime. But a failed self-test gets its record immediately, unless the process has
+// just started, because an installation may not be complete yet.
 func (h *gateHistory) observe(gate world.SelfTest, recordedIntact bool, now time.Time) *record.Control {
 	if h.firstSeen.IsZero() {
 		h.firstSeen = now

@@ -10,7 +10,7 @@ import (
 	"github.com/countersign/countersign/internal/approval/record"
 )
 
-// quotaBytes is the daily room for the abandoned candidates of one namespace. It holds about 700 records with one vote each.
+// quotaBytes is the daily quota for the abandoned candidates of one namespace. It holds about 700 records with one vote each.
 const quotaBytes = 2 << 20
 
 // quota is what each namespace has used on one day in UTC. It counts by namespace, because a tenant can create many Releases.

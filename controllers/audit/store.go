@@ -34,14 +34,13 @@ const (
 var (
 	usageRatio = prometheus.NewGauge(prometheus.GaugeOpts{
 		Name: "countersign_audit_usage_ratio",
-		Help: "Size of the audit records in the cluster, divided by --audit-max-size. " +
-			"At 1, the operator drops the oldest records. With a bucket, promotions wait instead. " +
-			"Only the value of the leading replica is current.",
+		Help: "Size of the audit records in the cluster, divided by --audit-max-size. At 1, the operator drops the oldest records. With " +
+			"a bucket, promotions wait instead. Only the leader's value is current.",
 	})
 	uploadFailing = prometheus.NewGauge(prometheus.GaugeOpts{
 		Name: "countersign_audit_upload_failing",
-		Help: "1 if the last upload of audit records to the bucket failed, 0 otherwise. " +
-			"The log of the operator says why. Only the value of the leading replica is current.",
+		Help: "1 if the last upload of audit records to the bucket failed, 0 otherwise. The operator's log has the cause. Only the " +
+			"leader's value is current.",
 	})
 )
 
@@ -71,7 +70,7 @@ func (k *Keeper) UploadAndPrune(ctx context.Context) error {
 	}
 	uploadFailing.Set(0)
 
-	// A quarter of the size limit stays for the web page. The rest is room for an outage of the bucket.
+	// A quarter of the size limit stays for the web page. The rest is headroom for an outage of the bucket.
 	x := k.Chain.copyIndex()
 	if k.Chain.Limit == 0 || x.size <= k.Chain.Limit/4 {
 		return nil
@@ -246,8 +245,8 @@ func (k *Keeper) buildSegment(ctx context.Context, waiting []entry) (segment []b
 
 // selectFolder finds the folder of this chain in the bucket, and the last record in that folder.
 //
-// After a restore of etcd, or if somebody deleted records, the bucket can have newer records than the cluster. For example,
-// folder CLUSTER-001 ends at record 90. If the cluster has the same record 90, the uploads continue in that folder. Otherwise,
+// After a restore of etcd, or if records were deleted, the bucket can have newer records than the cluster. For example, folder
+// CLUSTER-001 ends at record 90. If the cluster has the same record 90, the uploads continue in that folder. Otherwise,
 // selectFolder records the restore, and the uploads begin again in CLUSTER-002.
 func (k *Keeper) selectFolder(ctx context.Context) error {
 	folders, err := k.Bucket.Chains(ctx)

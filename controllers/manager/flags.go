@@ -9,6 +9,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha2"
 	"github.com/countersign/countersign/internal/approval/identity"
+	"github.com/countersign/countersign/internal/server/scope"
 )
 
 // Options has the values of the flags. BindFlags describes each flag.
@@ -16,6 +17,7 @@ type Options struct {
 	controller     bool
 	webhook        bool
 	namespace      string
+	scope          scope.Scope
 	workers        int
 	leaderElect    bool
 	leaderIdentity string
@@ -61,6 +63,12 @@ func (o *Options) BindFlags(flags *flag.FlagSet) {
 		"serve the admission webhook; with --controller=false, the ServiceAccount countersign-webhook is sufficient")
 	flags.StringVar(&o.namespace, "namespace", "countersign-system",
 		"namespace of the operator, where its keys and its lease are")
+	flags.Func("watch-namespaces",
+		"comma-separated namespaces in which Releases can run; the operator and the webhook need the same list; empty means all namespaces",
+		func(list string) (err error) {
+			o.scope, err = scope.Parse(list)
+			return err
+		})
 	flags.IntVar(&o.workers, "workers", 32,
 		"number of Releases to reconcile at the same time; a busy namespace gets about half of them")
 	flags.BoolVar(&o.leaderElect, "leader-elect", true,
@@ -82,7 +90,7 @@ func (o *Options) BindFlags(flags *flag.FlagSet) {
 	flags.StringVar(&o.healthAddress, "health-probe-bind-address", ":8081",
 		"address for /healthz and /readyz; 0 disables them")
 	flags.StringVar(&o.pprofAddress, "pprof-bind-address", "",
-		"address for Go profiles, which need no login, such as 127.0.0.1:6060; empty disables them")
+		"address for Go profiles, which need no authentication, such as 127.0.0.1:6060; empty disables them")
 
 	// The server of the webhook.
 	flags.StringVar(&o.webhookHost, "webhook-bind-host", "",
@@ -98,24 +106,24 @@ func (o *Options) BindFlags(flags *flag.FlagSet) {
 
 	// Which users are people.
 	flags.StringVar(&o.logins, "logins", identity.DefaultLogins,
-		"entries in the extra information of a user that prove a personal login, with the beginning of their values; "+
+		"keys of userInfo.extra that prove personal credentials, each with a prefix of its value; "+
 			"the admission policies must have the same list (docs/security/authentication.md)")
 	flags.StringVar(&o.people, "people", identity.DefaultPeople,
-		"regular expression for the whole usernames of people; all other users are programs; "+
+		"regular expression for the whole usernames of people; all other users are automation; "+
 			"the admission policies must have the same (docs/security/authentication.md)")
-	flags.StringVar(&o.programs, "programs", "",
-		"regular expression for the whole usernames of programs that --people also matches; "+
+	flags.StringVar(&o.programs, "automation", "",
+		"regular expression for the whole usernames of automation that --people also matches; "+
 			"the admission policies must have the same")
 
-	// The keys that sign receipts.
+	// The signing keys.
 	flags.DurationVar(&o.keyOverlap, "key-overlap", 7*24*time.Hour,
-		"how long the previous receipt key is trusted after a rotation; set it to the longest validFor of your policies")
+		"how long the previous signing key is trusted after a rotation; set it to the longest validFor of your policies")
 	flags.DurationVar(&o.keyAge, "key-age", 90*24*time.Hour,
-		"age at which the receipt key is replaced; 0 means never")
+		"age at which the signing key is replaced; 0 means never")
 
 	// Links, traces and notifications.
 	flags.Func("web-url",
-		"address of the web pages, such as https://countersign.example.com; statuses, events and notifications link to it",
+		"URL of the web UI, such as https://countersign.example.com; statuses, events and notifications link to it",
 		func(text string) (err error) {
 			o.webURL, err = v1alpha2.ParseSite(text)
 			return err
@@ -140,10 +148,10 @@ func (o *Options) BindFlags(flags *flag.FlagSet) {
 
 	// AuditRecords.
 	flags.StringVar(&o.auditBucket, "audit-bucket", "",
-		"address of an S3 bucket for the audit records, such as https://s3.example.com/BUCKET/PREFIX. "+
+		"URL of an S3 bucket for the audit trail, such as https://s3.example.com/BUCKET/PREFIX. "+
 			"The usual AWS variables or the identity of the Pod give the credentials. Empty keeps records only in the cluster")
 	flags.StringVar(&o.auditSize, "audit-max-size", "100Mi",
-		"maximum size of the audit records in the cluster. At this size, the operator drops the oldest records. "+
+		"maximum size of the AuditRecords in the cluster. At this size, the operator drops the oldest records. "+
 			"With a bucket, promotions wait instead")
 }
 

@@ -88,7 +88,7 @@ func Run(ctx context.Context, o Options) error {
 }
 
 func (p *process) newManager(certificates *certs.Certificates) (ctrl.Manager, error) {
-	cacheOptions, err := caches.Options()
+	cacheOptions, err := caches.Options(p.scope)
 	if err != nil {
 		return nil, err
 	}
@@ -169,6 +169,7 @@ func (p *process) setUpOperator(ctx context.Context) error {
 		Now:      time.Now,
 		WebURL:   p.options.webURL,
 		Reporter: reporter,
+		Scope:    p.scope,
 	}).SetupWithManager(ctx, p.mgr, release.Options{
 		ReconcileAll: reconcileAllEvents,
 		Namespace:    p.options.namespace,
@@ -186,10 +187,10 @@ func (p *process) setUpOperator(ctx context.Context) error {
 	if err := errors.Join(
 		p.mgr.Add(ring),
 		p.mgr.Add(tester),
-		(&approvalpolicy.Reconciler{Client: p.mgr.GetClient()}).SetupWithManager(p.mgr),
-		(&releaseindex.UnmanagedWorkloadsReconciler{Client: cached, Live: live}).SetupWithManager(p.mgr),
-		(&hookstore.Reconciler{Client: cached, Live: live, Now: time.Now}).SetupWithManager(ctx, p.mgr),
-		(&releaseindex.Reconciler{Client: cached, Live: live, Now: time.Now}).SetupWithManager(p.mgr),
+		(&approvalpolicy.Reconciler{Client: p.mgr.GetClient(), Scope: p.scope}).SetupWithManager(p.mgr),
+		(&releaseindex.UnmanagedWorkloadsReconciler{Client: cached, Live: live, Scope: p.scope}).SetupWithManager(p.mgr),
+		(&hookstore.Reconciler{Client: cached, Live: live, Now: time.Now, Scope: p.scope}).SetupWithManager(ctx, p.mgr),
+		(&releaseindex.Reconciler{Client: cached, Live: live, Now: time.Now, Scope: p.scope}).SetupWithManager(p.mgr),
 	); err != nil {
 		return fmt.Errorf("set up the operator: %w", err)
 	}
@@ -210,6 +211,7 @@ func (p *process) setUpWebhook(ctx context.Context, certificates *certs.Certific
 		Live:     p.direct,
 		DryRun:   p.direct,
 		Writer:   p.direct,
+		Scope:    p.scope,
 		WebURL:   p.options.webURL,
 		Signer:   signer,
 		Verifier: verifier,

@@ -30,7 +30,7 @@ import (
 	"github.com/countersign/countersign/internal/telemetry/notify"
 )
 
-// loadKeys returns the Ring with the keys for receipts, and the key for the hashes of Secrets. The operator starts
+// loadKeys returns the Ring with the signing keys, and the key for the hashes of Secrets. The operator starts
 // even if it cannot load them.
 func (p *process) loadKeys(ctx context.Context, recorder events.EventRecorder, changed func()) (ring *signingkey.Ring, configKey []byte) {
 	ring = &signingkey.Ring{
@@ -45,7 +45,7 @@ func (p *process) loadKeys(ctx context.Context, recorder events.EventRecorder, c
 	}
 	if err := ring.Load(ctx); err != nil {
 		// Continue: rollbacks need no keys, and promotions wait for them.
-		p.mgr.GetLogger().Error(err, "Could not load the keys for receipts")
+		p.mgr.GetLogger().Error(err, "Could not load the signing keys")
 	}
 	configKey, err := signingkey.EnsureConfigKey(ctx, p.direct, p.options.namespace)
 	if err != nil {
@@ -88,7 +88,7 @@ func (p *process) newTester(
 	return tester, p.watchConfiguration(ctx, tester)
 }
 
-// watchConfiguration starts a self-test when somebody changes a policy or webhook.
+// watchConfiguration starts a self-test when an admission policy or the webhook configuration changes.
 func (p *process) watchConfiguration(ctx context.Context, tester *selftest.Tester) error {
 	kinds := []client.Object{
 		&admissionregistrationv1.ValidatingAdmissionPolicy{},
@@ -192,6 +192,7 @@ func (p *process) setUpAudit(ring *signingkey.Ring, tester *selftest.Tester, cha
 		OnFullChanged: changed,
 		Verifier:      ring.Verifier,
 		People:        p.people,
+		Scope:         p.scope,
 	}
 	if chain.HasBucket {
 		if keeper.Bucket, err = bucket.Open(p.options.auditBucket); err != nil {

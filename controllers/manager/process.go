@@ -26,6 +26,7 @@ import (
 	"github.com/countersign/countersign/controllers/release/caches"
 	"github.com/countersign/countersign/internal/approval/identity"
 	"github.com/countersign/countersign/internal/server/memsize"
+	"github.com/countersign/countersign/internal/server/scope"
 )
 
 // process is what the operator and the webhook have in common.
@@ -40,7 +41,9 @@ type process struct {
 	readyChecks map[string]healthz.Checker
 	// cluster identifies the cluster: it is the UID of namespace kube-system.
 	cluster string
-	// logins are the proofs of a personal login.
+	// scope has the namespaces that the process watches.
+	scope scope.Scope
+	// logins are the proofs of personal credentials.
 	logins identity.Logins
 	// people says which users are people.
 	people identity.Rule
@@ -84,7 +87,22 @@ func newProcess(ctx context.Context, o Options, stop context.CancelCauseFunc) (*
 	if p.cluster, err = clusterID(ctx, p.direct); err != nil {
 		return nil, err
 	}
+	if p.scope, err = p.findScope(ctx); err != nil {
+		return nil, err
+	}
 	return p, nil
+}
+
+// findScope returns the namespaces of --watch-namespaces. The operator skips those that its caches could not list.
+func (p *process) findScope(ctx context.Context) (scope.Scope, error) {
+	if !p.options.controller {
+		return p.options.scope, nil
+	}
+	permitted, denied, err := p.options.scope.WithoutDenied(ctx, p.direct)
+	if len(denied) > 0 {
+		ctrl.Log.Info("Skipping namespaces without permissions. Restore their RoleBindings, and restart", "namespaces", denied)
+	}
+	return permitted, err
 }
 
 // rejectOldCRDs returns an error if this version was applied over 0.3.0. The new Pods then never become ready, so the
@@ -105,7 +123,7 @@ func rejectOldCRDs(config *rest.Config) error {
 		"The gate is off, and Services cannot be changed. Apply the earlier version again now, and then follow docs/operations/migration.md")
 }
 
-// clusterID returns the UID of namespace kube-system. It is part of each digest and receipt, so
+// clusterID returns the UID of namespace kube-system. It is part of each digest and signature, so
 // that they are not valid in another cluster.
 func clusterID(ctx context.Context, c client.Client) (string, error) {
 	var ns corev1.Namespace

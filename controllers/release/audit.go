@@ -37,8 +37,8 @@ const (
 	appendTime = 5 * time.Second
 	// appendDelay is the delay after a record has failed.
 	appendDelay = 2 * time.Second
-	// A deletion continues without its record after that many tries and that much time. Otherwise nobody could uninstall.
-	// A deletion that ends the protection waits for as long as it takes.
+	// A deletion continues without its record after that many tries and that much time. Otherwise Countersign could not
+	// be uninstalled. A deletion that ends the protection waits for as long as it takes.
 	deletionTries = 4
 	deletionTime  = 20 * time.Second
 	// storedLimit is more than the records that can wait in a status, and than those whose repeats one hour can merge.

@@ -172,7 +172,7 @@ func TestPromotionWaitsForRoom(t *testing.T) {
 	chain := r.trouble()
 	chain.full = "The bucket is down"
 	r.tryFor(3)
-	if st := r.release().Status; st.Switch != nil || st.WaitingFor != "room for its audit record. The bucket is down" {
+	if st := r.release().Status; st.Switch != nil || st.WaitingFor != "capacity for its audit record. The bucket is down" {
 		t.Errorf("the switch is %+v, and the Release waits for %s", st.Switch, st.WaitingFor)
 	}
 	chain.full = ""

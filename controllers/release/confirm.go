@@ -33,8 +33,8 @@ type Authorizer interface {
 // confirm replaces the facts of a decision that may be outdated, and decides again. Most decisions need none of this:
 //
 //	traffic enters a color     read its Pods, because the cache can miss one of an earlier revision
-//	a promotion                also test the gate, and ask RBAC about the voters
-//	a start behind the gate    test the gate, and ask RBAC about the voters
+//	a promotion                also test the gate, and check the approvers' permissions
+//	a start behind the gate    test the gate, and check the approvers' permissions
 //	a break-glass is reviewed  ask RBAC about the reviewers
 //
 // If RBAC does not answer about a reviewer, only the review waits.
@@ -73,7 +73,8 @@ func (r *Reconciler) confirm(ctx context.Context, w world.World, d effect.Decisi
 		confirmed.WakeBy(w.Now.Add(gateRetryDelay))
 	}
 	if reviewsErr != nil {
-		log.FromContext(ctx).Error(reviewsErr, "Cannot ask RBAC about the reviewer of a break-glass", "retryAfter", rbacRetryDelay.String())
+		log.FromContext(ctx).Error(reviewsErr, "Cannot check the permissions of a break-glass "+
+			"reviewer", "retryAfter", rbacRetryDelay.String())
 		confirmed.WakeBy(w.Now.Add(rbacRetryDelay))
 	}
 	return confirmed, nil
@@ -88,7 +89,7 @@ func completesReview(before, after v1alpha2.ReleaseStatus) bool {
 	})
 }
 
-// authorizeVotes removes the permissions that voters have lost since they voted.
+// authorizeVotes removes the permissions that users have lost since they voted.
 //
 //guard:i6
 func (r *Reconciler) authorizeVotes(ctx context.Context, w *world.World) (err error) {

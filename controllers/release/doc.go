@@ -1,7 +1,7 @@
 // Copyright The Countersign Authors.
 // SPDX-License-Identifier: Apache-2.0
 
-// Package release reconciles Releases. Each reconcile takes the same steps:
+// Package release reconciles Releases. Each reconcile runs the same stages:
 //
 //	read     package observe reads the cluster into a World
 //	decide   rollout.Decide returns the new status and the writes
@@ -12,8 +12,8 @@
 //
 // Package checks runs the checks meanwhile, and package caches limits what the operator keeps in memory.
 //
-// Many Releases can change at once. Those that may need a rollback come first in the queue (priority.go), and a
-// busy namespace cannot keep the others waiting (queue.go).
+// Many Releases can change at the same time. Those that may need a rollback come first in the queue
+// (priority.go), and a busy namespace cannot keep the others waiting (queue.go).
 //
 // This is one promotion from blue to green. The operator writes the switch to the status before it changes any
 // Service, so a new leader can complete the switch after a crash:

@@ -195,7 +195,7 @@ func TestPromotionsAreConfirmed(t *testing.T) {
 	}{
 		"broken":           {finds: &world.SelfTest{Why: "a policy is missing"}, says: v1alpha2.ReasonGateBroken},
 		"sec/80 no answer": {finds: &world.SelfTest{Untested: true, Why: "no answer"}, says: v1alpha2.ReasonGateNotVerified},
-		"sec/67 a Pod of an earlier revision that the cache missed": {missed: earlier, says: v1alpha2.ReasonQuorumMet, waitingFor: "Pod slow to end"},
+		"sec/67 a Pod of an earlier revision that the cache missed": {missed: earlier, says: v1alpha2.ReasonQuorumMet, waitingFor: "Pod slow to terminate"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			g := &gate{fault: tc.finds}

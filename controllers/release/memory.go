@@ -25,7 +25,7 @@ type memory struct {
 // Only the ledger of learned needs a lock, because the operator never reconciles one Release twice at the same time.
 type learned struct {
 	uid types.UID
-	// refused is the last write that the API server refused, for the spec of this generation.
+	// `refused` is the last write that the API server rejected, for the spec of this generation.
 	refused    string
 	generation int64
 	written    map[v1alpha2.Slot]world.TemplateWrite
@@ -97,8 +97,8 @@ func (m *memory) cacheIsOutdated(w *world.World) bool {
 	return world.Find(w.Instances, func(d *world.Instance) bool { return slices.Contains(versions, d.ResourceVersion) }) != nil
 }
 
-// noteActionResult remembers the result of all writes of a decision, and reports whether an earlier refusal is
-// over. Any other error says nothing about that.
+// noteActionResult remembers the result of all writes of a decision, and reports whether an earlier rejection
+// has cleared. Any other error says nothing about that.
 func (m *memory) noteActionResult(rel *v1alpha2.Release, err error) (over bool) {
 	switch l := m.of(rel); {
 	case err == nil:

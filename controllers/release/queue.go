@@ -76,8 +76,8 @@ func (q *fairQueue) freeWorkersFor(namespace string) int {
 	return max(0, q.free-q.running[namespace]+1) / 2
 }
 
-// tryToStart gives a request a worker if there is room for it and for all that are ahead of it. Otherwise the request waits.
-// So a Release that changes all the time cannot keep its worker.
+// tryToStart gives a request a worker if there is capacity for it and for all that are ahead of it. Otherwise the request
+// waits. So a Release that changes all the time cannot keep its worker.
 //
 //guard:i18
 func (q *fairQueue) tryToStart(r reconcile.Request, priority int) (highest int, started bool) {
@@ -111,7 +111,7 @@ func (q *fairQueue) tryToStart(r reconcile.Request, priority int) (highest int, 
 	return highest, started
 }
 
-// requeue returns the requests of a namespace to the priority queue that have room now.
+// requeue returns the requests of a namespace to the priority queue that can start now.
 //
 //guard:i18
 func (q *fairQueue) requeue(namespace string) {

@@ -31,6 +31,7 @@ import (
 	"github.com/countersign/countersign/internal/rollout/evidence"
 	"github.com/countersign/countersign/internal/rollout/status"
 	"github.com/countersign/countersign/internal/rollout/world"
+	"github.com/countersign/countersign/internal/server/scope"
 )
 
 // conflictDelay is the delay after a conflict. The watch usually reports the change of the other
@@ -94,8 +95,10 @@ type Reconciler struct {
 	Now     func() time.Time
 	// Authorizer asks RBAC who may approve. If it is nil, approvals that depend on RBAC do not count.
 	Authorizer Authorizer
-	// WebURL is the address of the web pages. Optional.
+	// WebURL is the URL of the web UI. Optional.
 	WebURL string
+	// Scope has the watched namespaces. Defaults to all.
+	Scope scope.Scope
 	// Reporter is optional.
 	Reporter Reporter
 
@@ -117,6 +120,12 @@ func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 			return reconcile.Result{}, nil
 		}
 		return reconcile.Result{}, fmt.Errorf("get Release %s: %w", req, err)
+	}
+	if r.blocksNamespaceDeletion(ctx, rel) {
+		return reconcile.Result{}, r.removeFinalizer(ctx, rel)
+	}
+	if !r.Scope.Has(rel.Namespace) {
+		return r.reportUnwatched(ctx, rel)
 	}
 	w, err := r.readWorld(ctx, rel)
 	if err != nil {
@@ -143,7 +152,7 @@ func (r *Reconciler) readWorld(ctx context.Context, rel *v1alpha2.Release) (worl
 		return world.World{}, fmt.Errorf("status.internal is missing or damaged. Reinstall operator %s, which wrote it, "+
 			"or ask a cluster administrator to restore the Release from a backup", rel.Status.OperatorVersion)
 	}
-	// The gate comes first. A new leader may still have old keys, and its gate is not intact until it has the current ones.
+	// The gate comes first. A new leader may still have old keys, and its gate does not pass the self-test until it has the current ones.
 	var gate world.SelfTest
 	if r.Gate != nil {
 		gate = r.Gate.State()
@@ -228,7 +237,7 @@ func (r *Reconciler) scheduleNext(
 ) (reconcile.Result, error) {
 	over := r.memory.noteActionResult(rel, err)
 	if act.IsRefused(err) {
-		log.FromContext(ctx).Error(err, "The API server refused a write")
+		log.FromContext(ctx).Error(err, "The API server rejected a write")
 		next := r.requeueAtWakeTime(decision)
 		if next.RequeueAfter == 0 || next.RequeueAfter > maxBackoff {
 			next.RequeueAfter = maxBackoff
@@ -239,7 +248,7 @@ func (r *Reconciler) scheduleNext(
 		return r.retryAfter(err)
 	}
 	if over {
-		return reconcile.Result{RequeueAfter: time.Millisecond}, nil // the status still has the refusal
+		return reconcile.Result{RequeueAfter: time.Millisecond}, nil // the status still has the rejection
 	}
 	return r.requeueAtWakeTime(decision), nil
 }
@@ -248,7 +257,7 @@ func (r *Reconciler) scheduleNext(
 // status has changed since the decision.
 //
 // Votes are annotations, so a promotion or a start also tests the resourceVersion. Other decisions do not,
-// because people and programs can change labels, annotations or the scale at any time.
+// because users and controllers can change labels, annotations or the scale at any time.
 //
 //guard:i7
 func (r *Reconciler) commit(ctx context.Context, rel *v1alpha2.Release, d effect.Decision) error {

@@ -83,7 +83,7 @@ func (r *Reconciler) SetupWithManager(ctx context.Context, mgr ctrl.Manager, o O
 	if err != nil {
 		return err
 	}
-	foreign, err := caches.NewForeignSliceCache(ctx, mgr)
+	foreign, err := caches.NewForeignSliceCache(ctx, mgr, r.Scope)
 	if err != nil {
 		return err
 	}
@@ -91,7 +91,7 @@ func (r *Reconciler) SetupWithManager(ctx context.Context, mgr ctrl.Manager, o O
 	if err != nil {
 		return err
 	}
-	sourceCache, sources, err := caches.NewSourceCache(ctx, mgr, live)
+	sourceCache, sources, err := caches.NewSourceCache(ctx, mgr, r.Scope, live)
 	if err != nil {
 		return err
 	}
@@ -301,8 +301,8 @@ func (r *Reconciler) byBudget(ctx context.Context, o client.Object) (requests []
 	return requests
 }
 
-// specChanged ignores a write of the status. After a break in the watch, an object that somebody has
-// created again arrives as an update, and can have the same generation.
+// specChanged ignores a write of the status. After a break in the watch, an object that was recreated arrives
+// as an update, and can have the same generation.
 func specChanged(e event.UpdateEvent) bool {
 	return e.ObjectOld.GetGeneration() != e.ObjectNew.GetGeneration() || e.ObjectOld.GetUID() != e.ObjectNew.GetUID()
 }

@@ -69,6 +69,9 @@ func (t trialReconciler) Reconcile(ctx context.Context, req reconcile.Request) (
 func (t trialReconciler) runTrial(ctx context.Context, template *v1alpha2.CheckTemplate, id string) (v1alpha2.Trial, error) {
 	namespace, rest, _ := strings.Cut(id, "/")
 	name, _, _ := strings.Cut(rest, "/")
+	if !t.releases.Scope.Has(namespace) {
+		return v1alpha2.Trial{State: v1alpha2.CheckInconclusive, Message: t.releases.Scope.Explain(namespace)}, nil
+	}
 	rel := &v1alpha2.Release{}
 	err := t.releases.Client.Get(ctx, client.ObjectKey{Namespace: namespace, Name: name}, rel)
 	if apierrors.IsNotFound(err) {

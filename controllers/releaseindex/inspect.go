@@ -25,7 +25,7 @@ import (
 	"github.com/countersign/countersign/internal/server/paging"
 )
 
-// smallPages reads a whole list, but only a few objects at once. People can make each of them large.
+// smallPages reads a whole list, but only a few objects at a time. People can make each of them large.
 var smallPages = paging.Limits{PageSize: 10}
 
 // copyName matches the name of a copy of a ConfigMap or Secret, in the JSON of a Pod.
@@ -42,7 +42,7 @@ var copyName = regexp.MustCompile(`"([a-z0-9.-]{1,236}\.countersign-copy)"`)
 //   - Deployment shop-blue has the name, the selector and the Pod labels that the operator would give it. It may
 //     stay, but no candidate can use the revision hash in its template.
 //   - ReplicaSet old has the same Pod labels, but no owner. It could run unapproved Pods behind the Service. So
-//     replicaset/old is the blocking object, and Release shop waits until somebody deletes it.
+//     replicaset/old is the blocking object, and Release shop waits until it is deleted.
 type inspection struct {
 	// hasActiveRevision is true for each Release with an active revision. The namespace had its label when that
 	// revision was promoted.
@@ -202,7 +202,7 @@ func (in *inspection) isRegularReplicaSet(rs *appsv1.ReplicaSet) bool {
 }
 
 // addFinding adds an object whose Pods have these labels, and its untrusted names. The object blocks the namespace if it
-// is not regular and has labels of Countersign, or if the index has no room for its untrusted names.
+// is not regular and has labels of Countersign, or if the index has no capacity for its untrusted names.
 //
 //guard:i1
 func (in *inspection) addFinding(object string, labels map[string]string, regular bool, names []string) {

@@ -21,8 +21,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 )
 
-// labelGrace is how long a needless label stays. People create a namespace before its policy, or replace
-// a policy. Removing the label at once would make the authors of all ConfigMaps and Secrets unknown.
+// labelGrace is how long a needless label stays. People create a namespace before its policy, or replace a
+// policy. Removing the label immediately would make the authors of all ConfigMaps and Secrets unknown.
 const labelGrace = 20 * time.Second
 
 // inspectionPeriod is the time between two inspections of a namespace with a blocking object.
@@ -95,8 +95,8 @@ func needsLabel(ctx context.Context, c client.Reader, namespace string) (bool, e
 	return slices.ContainsFunc(policies.Items, func(p v1alpha2.ApprovalPolicy) bool { return approval.Covers(&p, namespace) }), nil
 }
 
-// addLabel labels a namespace that needs it. Somebody can remove the label while the admission policies are
-// missing. The inspection and the receipts of the old index then prove nothing, so addLabel first deletes that index.
+// addLabel labels a namespace that needs it. A user can remove the label while the admission policies are missing.
+// The inspection and the receipts of the old index then prove nothing, so addLabel first deletes that index.
 //
 //guard:i1
 func (r *Reconciler) addLabel(ctx context.Context, namespace *corev1.Namespace, needed bool) error {

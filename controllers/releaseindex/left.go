@@ -30,8 +30,8 @@ var serviceLeftRelease = predicate.Funcs{
 // terminating, and the finalizer of the Release waits for that. An entry ends with the last routed
 // Service, or when a new Release with the same name has an active revision.
 //
-// For example, somebody deletes Release shop while Service shop selects blue. next.Left["shop"] gets the active
-// revision. After the Release is gone, each reconcile copies that entry from stored, until somebody deletes the Service.
+// For example, a user deletes Release shop while Service shop selects blue. next.Left["shop"] gets the active revision.
+// After the Release is gone, each reconcile copies that entry from stored, until a user deletes the Service.
 //
 //guard:i17
 func keepDeletedReleases(ctx context.Context, c client.Reader, stored, next *v1alpha2.ReleaseIndex, releases []v1alpha2.Release) error {

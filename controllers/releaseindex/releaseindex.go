@@ -12,15 +12,15 @@
 //	  shop: shop
 //	  shop-preview: shop
 //
-// Somebody could delete a Service, and create it again with a selector for unapproved Pods. So the ReleaseIndex
-// also lists the Services of promoted Releases. When somebody creates such a Service, the webhook removes its
+// A user could delete a Service, and create it again with a selector for unapproved Pods. So the ReleaseIndex
+// also lists the Services of promoted Releases. When a user creates such a Service, the webhook removes its
 // selector, and the operator routes it to the active color.
 //
 // A pipeline may delete Releases, so deleting a Release does not end this protection. The ReleaseIndex keeps the
 // Services and the last active revision for as long as one of the Services still selects a color. See
-// keepDeletedReleases. It also keeps the pending reviews of break-glass, so that nobody can erase one by a deletion.
+// keepDeletedReleases. It also keeps the pending reviews of break-glass, so that a deletion cannot erase one.
 //
-// Until a namespace has its label, anybody can create objects there that look like those of the operator. So a
+// Until a namespace has its label, anyone can create objects there that look like those of the operator. So a
 // Release starts only after all of these steps:
 //
 //	label the namespace -> create the ReleaseIndex -> inspect older objects -> list the Releases
@@ -40,6 +40,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha2"
 	"github.com/countersign/countersign/internal/approval"
+	"github.com/countersign/countersign/internal/server/scope"
 	"github.com/countersign/countersign/internal/workload/unmanaged"
 	corev1 "k8s.io/api/core/v1"
 	networkingv1 "k8s.io/api/networking/v1"
@@ -60,7 +61,7 @@ import (
 // batchDelay is how long the controller waits for further changes before it writes the index.
 const batchDelay = 20 * time.Millisecond
 
-// workers is the number of namespaces that the controller handles at once. An inspection can take seconds.
+// workers is the number of namespaces that the controller handles concurrently. An inspection can take seconds.
 const workers = 4
 
 // Reconciler writes the label and the index of a namespace.
@@ -71,6 +72,8 @@ type Reconciler struct {
 	Live client.Reader
 	// Now returns the time.
 	Now func() time.Time
+	// Scope has the watched namespaces. Defaults to all.
+	Scope scope.Scope
 
 	// labelUnneededSince maps the name of a namespace to the time since which it has a label that it does not need.
 	labelUnneededSince sync.Map
@@ -132,12 +135,15 @@ func servicesChanged(e event.UpdateEvent) bool {
 
 // Reconcile updates one namespace.
 func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reconcile.Result, error) {
+	if !r.Scope.Has(req.Namespace) {
+		return reconcile.Result{}, nil // If the namespace was watched before, its label and its index keep protecting it.
+	}
 	requeueAfter, err := r.reconcileNamespace(ctx, req.Namespace)
 	switch {
 	case apierrors.IsConflict(err) || apierrors.IsAlreadyExists(err) || apierrors.HasStatusCause(err, corev1.NamespaceTerminatingCause):
 		return reconcile.Result{RequeueAfter: batchDelay}, nil
 	case err != nil && strings.Contains(err.Error(), "does not see the label"):
-		// Policy only-the-operator-writes refuses the index until the API server sees the new label of the namespace.
+		// Policy only-the-operator-writes denies the index until the API server sees the new label of the namespace.
 		return reconcile.Result{RequeueAfter: batchDelay}, nil
 	case err != nil:
 		return reconcile.Result{}, fmt.Errorf("govern namespace %s: %w", req.Namespace, err)

@@ -10,6 +10,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha2"
 	"github.com/countersign/countersign/internal/server/paging"
+	"github.com/countersign/countersign/internal/server/scope"
 	"github.com/countersign/countersign/internal/workload/unmanaged"
 	"github.com/prometheus/client_golang/prometheus"
 	corev1 "k8s.io/api/core/v1"
@@ -27,9 +28,8 @@ const maxCounted = 100
 
 var unmanagedWorkloadsGauge = prometheus.NewGaugeVec(prometheus.GaugeOpts{
 	Name: "countersign_unmanaged_workloads",
-	Help: "Workloads with Pods that belong to no Release and have no exception, up to 100. " +
-		"The operator counts them every 5 minutes. To list them, run kubectl countersign doctor in the namespace. " +
-		"Only the leading replica has this metric.",
+	Help: "Workloads with Pods that belong to no Release and have no exception, up to 100. The operator counts them every 5 minutes. To " +
+		"list them, run kubectl countersign doctor in the namespace. Only the leader reports this metric.",
 }, []string{"namespace"})
 
 // Collectors returns the metrics of governed namespaces.
@@ -42,6 +42,8 @@ type UnmanagedWorkloadsReconciler struct {
 	Client client.Reader
 	// Live reads the Pods from the API server.
 	Live client.Reader
+	// Scope has the watched namespaces. Defaults to all.
+	Scope scope.Scope
 }
 
 // SetupWithManager adds the controller to a manager.
@@ -61,7 +63,7 @@ func (r *UnmanagedWorkloadsReconciler) Reconcile(ctx context.Context, req reconc
 	}
 	rules := unmanaged.RulesOf(policies.Items, req.Namespace)
 	err := r.Client.Get(ctx, client.ObjectKey{Name: req.Namespace}, &corev1.Namespace{})
-	if err != nil || !rules.Apply {
+	if err != nil || !rules.Apply || !r.Scope.Has(req.Namespace) {
 		unmanagedWorkloadsGauge.DeleteLabelValues(req.Namespace)
 		return reconcile.Result{}, client.IgnoreNotFound(err)
 	}

@@ -27,14 +27,14 @@ func Events() []effect.Explanation {
 			Reason: eventBroken,
 			Means: "Part of the approval gate failed the self-test, so all promotions are stopped. " +
 				"Rollbacks still work. The message names the part.",
-			Next: "Apply the installation again to restore that part, and find out who changed it. For details, see docs/operations/recovery.md.",
+			Next: "Apply the installation again to restore that part, and find out who changed it. " +
+				"For details, see docs/operations/recovery.md.",
 		},
 		{
 			Reason: eventUnverified,
-			Means: "The API server or the webhook does not answer the self-test, so all promotions are stopped. " +
-				"Automatic rollbacks still work. The self-test has not found a changed or missing part.",
-			Next: "Look at the webhook's Pods or at the load of the API server, as the message says. " +
-				"Promotions then resume automatically.",
+			Means: "The API server or the webhook does not respond to the self-test, so all promotions are stopped. Automatic rollbacks " +
+				"still work. The self-test has not found a changed or missing part.",
+			Next: "Check the webhook's Pods or the API server's load, as the message says. Promotions then resume automatically.",
 		},
 	}
 }

@@ -30,7 +30,7 @@ func newFault(format string, args ...any) error { return fault{fmt.Errorf(format
 func isFault(err error) bool { return errors.As(err, new(fault)) }
 
 // errNoWebhook means that the API server cannot reach the webhook.
-var errNoWebhook = errors.New("the webhook does not answer, so nobody can vote")
+var errNoWebhook = errors.New("the webhook does not respond, so no user can vote")
 
 // guard is the state of one part of the gate: a policy, the webhook, the keys or the
 // configuration.
@@ -44,7 +44,7 @@ type guard struct {
 	missedTests int
 	// lastMissErr is the error of the last test that got no answer.
 	lastMissErr error
-	// refusedByOtherRule is true if another rule of the cluster refused the last test.
+	// refusedByOtherRule is true if another admission rule denied the last test.
 	refusedByOtherRule bool
 }
 
@@ -95,7 +95,7 @@ func (g *guard) unverifiedMessage(systemNamespace string) string {
 		return fmt.Sprintf("not verified %s: %v; to see its Pods: kubectl get pods -n %s -l app.kubernetes.io/component=webhook",
 			since, errNoWebhook, systemNamespace)
 	}
-	return fmt.Sprintf("not verified %s: the API server does not answer the self-test about %s in time", since, g.name)
+	return fmt.Sprintf("not verified %s: the API server does not respond to the self-test about %s in time", since, g.name)
 }
 
 // combineGuards combines the state of all guards. It reports the first guard with a problem. Guards are

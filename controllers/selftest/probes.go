@@ -49,29 +49,28 @@ func (t *Tester) ensureIndex(ctx context.Context) error {
 // notReady is part of the error from an API server that has not loaded its policies yet.
 const notReady = "not yet ready to handle request"
 
-// isRefusal reports whether the API server refused the request itself, and not because it is
-// overloaded.
+// isRefusal reports whether the API server rejected the request itself, and not because it is overloaded.
 func isRefusal(err error) bool {
 	hasRefusalStatus := apierrors.IsForbidden(err) || apierrors.IsInvalid(err) || apierrors.IsNotFound(err)
 	return hasRefusalStatus && !strings.Contains(err.Error(), notReady)
 }
 
 var (
-	// ownRefusal matches the refusals that the installation of Countersign causes: by its policies, by its
-	// webhook, or for lack of its roles or its namespace.
+	// ownRefusal matches the denials that the Countersign installation causes: by its policies, by its webhook,
+	// or for lack of its roles or its namespace.
 	ownRefusal = regexp.MustCompile(`(ValidatingAdmissionPolicy '|webhook ")[a-z-]+\.countersign\.dev['"]` +
 		`|User "[^"]+" cannot ` +
 		`|because it is being terminated`)
-	// admissionRefusal matches refusals by policies and webhooks, which can have any status code.
+	// admissionRefusal matches denials by policies and webhooks, which can have any status code.
 	admissionRefusal = regexp.MustCompile(`denied (the )?request|failed calling webhook`)
 )
 
-// errOtherRule means that another rule of the cluster refused a test, such as a list of allowed registries.
-// That says nothing against the guard. The comparison of the configuration still finds a missing or
-// weakened policy.
-var errOtherRule = errors.New("another rule of the cluster refuses the test")
+// errOtherRule means that another admission rule denied a test, such as a list of allowed registries. That
+// says nothing against the guard. The comparison of the configuration still finds a missing or weakened
+// policy.
+var errOtherRule = errors.New("another admission rule denies the test")
 
-// isRefusalByOtherRule reports whether a rule that is not Countersign's refused the request.
+// isRefusalByOtherRule reports whether a rule that is not Countersign's denied the request.
 //
 //guard:i1
 func isRefusalByOtherRule(err error) bool {
@@ -90,13 +89,13 @@ func classifyError(err error, request string) error {
 	case isRefusalByOtherRule(err):
 		return fmt.Errorf("%w: %w", errOtherRule, err)
 	case isRefusal(err):
-		return newFault("the API server refused %s: %w", request, err)
+		return newFault("the API server rejected %s: %w", request, err)
 	}
 	return err
 }
 
-// expectRefusalBy returns nil if the answer is a refusal by this policy. It is a fault if another part of
-// Countersign refuses the request first.
+// expectRefusalBy returns nil if this policy denied the request. It is a fault if another part of Countersign
+// denies the request first.
 //
 //guard:i1
 func expectRefusalBy(name string, answer error) error {

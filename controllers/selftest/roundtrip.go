@@ -54,11 +54,11 @@ func (t *Tester) checkReceipt(rel *v1alpha2.Release) error {
 	}
 	switch {
 	case got.Cluster != t.Cluster || got.Namespace != v1alpha2.ProbeNamespace || got.Name != attemptName || got.Revision != revision:
-		return errors.New("the receipt belongs to another object")
+		return errors.New("the signature belongs to another object")
 	case !got.DryRun:
-		return errors.New("the receipt is not marked as a dry run")
+		return errors.New("the signature is not marked as a dry run")
 	case !slices.Equal(got.Authors, []string{t.OperatorUser}):
-		return fmt.Errorf("the receipt names %v instead of %s", got.Authors, t.OperatorUser)
+		return fmt.Errorf("the signature names %v instead of %s", got.Authors, t.OperatorUser)
 	}
 	return nil
 }

@@ -2,14 +2,14 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // Package selftest tests whether the approval gate still works. The gate consists of admission policies, the
-// webhook and its keys. If somebody removed one of them, people could forge votes, so the operator must not
+// webhook and its keys. If one of them were removed, users could forge approvals, so the operator must not
 // promote. Every 25 seconds, and after each change of an admission policy, the package tests five guards:
 //
 //	configuration          the admission policies and the webhook configuration are those of this version
-//	keys                   nobody has replaced the trusted keys
+//	keys                   the trusted keys were not replaced
 //	webhook                the webhook signs a Release with a trusted key
-//	votes-are-personal     the API server refuses a forged vote
-//	no-foreign-endpoints   the API server finds the parameter of a policy, and refuses an endpoint
+//	votes-are-personal     the API server denies a forged vote
+//	no-foreign-endpoints   the API server finds the parameter of a policy, and denies an endpoint
 //
 // Each test of a guard has one of three results:
 //
@@ -22,7 +22,7 @@
 // A promotion does not wait for a test of its own. It uses the last result, and compares the admission policies
 // once more in the cache of the operator.
 //
-// All requests are dry runs. The admission policies allow the operator to do what they refuse to others, so the
+// All requests are dry runs. The admission policies allow the operator to do what they deny to others, so the
 // forbidden requests come from a separate ServiceAccount, the probe.
 package selftest
 
@@ -128,7 +128,7 @@ func (t *Tester) State() world.SelfTest {
 }
 
 // noAnswer is the state for a promotion that has to wait for the next test.
-var noAnswer = world.SelfTest{Untested: true, Why: "the API server or the webhook does not answer the self-test"}
+var noAnswer = world.SelfTest{Untested: true, Why: "the API server or the webhook does not respond to the self-test"}
 
 // Try returns the state of the gate for a promotion, without a request. It is stricter than State:
 // it sees a change that the watch has just delivered, and every guard must have answered the last test.

@@ -200,8 +200,8 @@ func TestMissingGuardsBreakTheGate(t *testing.T) {
 		"other signer": {func(w *fixture) {
 			w.signer = receipt.NewSigner(ed25519.NewKeyFromSeed([]byte(strings.Repeat("x", 32))))
 		}, "not from a trusted key"},
-		"names others":                 {func(w *fixture) { w.tamper = func(a *receipt.Authors) { a.Authors = []string{"alice"} } }, "the receipt names [alice]"},
-		"names too many":               {func(w *fixture) { w.tamper = func(a *receipt.Authors) { a.Authors = append(a.Authors, "alice") } }, "the receipt names"},
+		"names others":                 {func(w *fixture) { w.tamper = func(a *receipt.Authors) { a.Authors = []string{"alice"} } }, "the signature names [alice]"},
+		"names too many":               {func(w *fixture) { w.tamper = func(a *receipt.Authors) { a.Authors = append(a.Authors, "alice") } }, "the signature names"},
 		"earlier revision":             {func(w *fixture) { w.tamper = func(a *receipt.Authors) { a.Revision = "x" } }, "belongs to another object"},
 		"another cluster":              {func(w *fixture) { w.tamper = func(a *receipt.Authors) { a.Cluster = "d" } }, "belongs to another object"},
 		"other namespace":              {func(w *fixture) { w.tamper = func(a *receipt.Authors) { a.Namespace = "prod" } }, "belongs to another object"},
@@ -210,7 +210,7 @@ func TestMissingGuardsBreakTheGate(t *testing.T) {
 		"configuration":                {func(w *fixture) { w.Manifests.Webhook.Name = "other" }, "other is missing"},
 		"votes are allowed":            {func(w *fixture) { w.gone[guardVotes] = true }, guardVotes + " allowed a forbidden request"},
 		"endpoints are allowed":        {func(w *fixture) { w.gone[guardEndpoints] = true }, guardEndpoints + " allowed a forbidden request"},
-		"another policy refuses first": {func(w *fixture) { w.replaced[guardVotes] = true }, "refused the test for another reason"},
+		"another policy refuses first": {func(w *fixture) { w.replaced[guardVotes] = true }, "rejected the test for another reason"},
 	}
 	for name, row := range rows {
 		t.Run("sec/53 "+name, func(t *testing.T) {
@@ -353,7 +353,7 @@ func TestWebhookDown(t *testing.T) {
 			t.Errorf("a promotion gets %+v, want that it waits", gate)
 		}
 		time.Sleep(maxMissed * retryDelay)
-		w.wants(t, false, "the webhook does not answer, so nobody can vote; to see its Pods: kubectl get pods -n countersign-system")
+		w.wants(t, false, "the webhook does not respond, so no user can vote; to see its Pods: kubectl get pods -n countersign-system")
 		if gate := w.State(); !gate.Untested {
 			t.Errorf("it counts as tampering: %+v", gate)
 		}

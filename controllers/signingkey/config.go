@@ -21,8 +21,8 @@ const (
 	configEntry   = "config.key"
 )
 
-// ConfigKey returns the key for hashes of Secrets. Everybody can read these hashes, so without a key,
-// an attacker could test guesses of a password.
+// ConfigKey returns the key for hashes of Secrets. Any user can read these hashes, so without a key, an
+// attacker could test guesses of a password.
 func ConfigKey(ctx context.Context, c client.Reader, namespace string) ([]byte, error) {
 	name := client.ObjectKey{Namespace: namespace, Name: ConfigKeyName}
 	var secret corev1.Secret

@@ -17,14 +17,14 @@ func Events() []effect.Explanation {
 	return []effect.Explanation{
 		{
 			Reason: eventRestored,
-			Means:  "Somebody deleted the ConfigMap with the trusted keys for receipts. The operator restored it.",
-			Next:   "Find out in the audit log of the API server who deleted it.",
+			Means:  "The ConfigMap with the trusted signing keys was deleted. The operator restored it.",
+			Next:   "Check the API server's audit log for who deleted it.",
 		},
 		{
 			Reason: eventRotated,
-			Means:  "The webhook signs receipts with a new key from now on. The message says why.",
-			Next: "Nothing, if somebody requested the rotation or the previous key was old. " +
-				"Otherwise, find out who deleted the Secret of the previous key.",
+			Means:  "The webhook now signs with a new key. The message says why.",
+			Next: "Nothing, if the rotation was requested or the previous key was old. Otherwise, find out who deleted the Secret of the " +
+				"previous key.",
 		},
 	}
 }

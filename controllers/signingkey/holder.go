@@ -53,7 +53,7 @@ func (h *Holder) Start(ctx context.Context) error {
 	repeatUntilDone(ctx, func() time.Duration {
 		err := h.Refresh(ctx)
 		if err != nil && ctx.Err() == nil {
-			log.FromContext(ctx).Error(err, "Could not load the keys for receipts")
+			log.FromContext(ctx).Error(err, "Could not load the signing keys")
 		}
 		return nextDelay(err, reloadPeriod)
 	})
@@ -98,7 +98,7 @@ func (h *Holder) Check(*http.Request) error {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if h.lastErr == nil && !h.loaded {
-		return errors.New("the keys for receipts are not loaded yet")
+		return errors.New("the signing keys are not loaded yet")
 	}
 	return h.lastErr
 }

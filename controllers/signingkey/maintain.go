@@ -29,7 +29,7 @@ func (r *Ring) maintainKeys(ctx context.Context) error {
 	switch {
 	case apierrors.IsNotFound(err):
 		deleted := &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Namespace: r.Namespace, Name: receipt.KeysConfigMap}}
-		r.recordEvent(deleted, eventRestored, "Somebody deleted ConfigMap %s. The operator restored it", receipt.KeysConfigMap)
+		r.recordEvent(deleted, eventRestored, "ConfigMap %s was deleted. The operator restored it", receipt.KeysConfigMap)
 		return r.createConfigMap(ctx, set)
 	case err != nil && !errors.Is(err, ErrChangedByOtherUser):
 		return err
@@ -43,7 +43,7 @@ func (r *Ring) maintainKeys(ctx context.Context) error {
 	case err != nil:
 		return err
 	case request != "":
-		return r.rotateKey(ctx, set, configMap, r.Now().Add(r.Overlap), "somebody requested it")
+		return r.rotateKey(ctx, set, configMap, r.Now().Add(r.Overlap), "a user requested it")
 	case r.Age > 0 && r.Now().Sub(set.Current().CreatedAt) >= r.Age:
 		return r.rotateKey(ctx, set, configMap, r.Now().Add(r.Overlap), "the previous key was too old")
 	}
@@ -64,8 +64,8 @@ func (r *Ring) compareConfigMap(ctx context.Context, set receipt.KeySet) (*corev
 	}
 	if len(configMap.Data) != 1 || configMap.Data[receipt.KeysEntry] != want {
 		return configMap, fmt.Errorf(
-			"ConfigMap %s/%s does not have the keys that the operator trusts: %w; find out who did it, "+
-				"then replace the keys, after which everybody has to vote again: kubectl annotate configmap %s -n %s --overwrite %s=%s",
+			"ConfigMap %s/%s does not have the keys that the operator trusts: %w; find out who did it, then replace the keys, after "+
+				"which all votes must be recast: kubectl annotate configmap %s -n %s --overwrite %s=%s",
 			r.Namespace, receipt.KeysConfigMap, ErrChangedByOtherUser, receipt.KeysConfigMap, r.Namespace, RotateAnnotation, Compromised)
 	}
 	return configMap, nil
@@ -122,8 +122,8 @@ func (r *Ring) rotateKey(ctx context.Context, set receipt.KeySet, configMap *cor
 	}
 
 	r.trustKeys(next)
-	r.recordEvent(configMap, eventRotated, "The webhook signs receipts with key %s from now on: %s", next.Current().ID, why)
-	log.FromContext(ctx).Info("The webhook signs receipts with a new key", "key", next.Current().ID, "why", why)
+	r.recordEvent(configMap, eventRotated, "The webhook signs with key %s from now on: %s", next.Current().ID, why)
+	log.FromContext(ctx).Info("The webhook signs with a new key", "key", next.Current().ID, "why", why)
 	return nil
 }
 

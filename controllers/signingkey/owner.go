@@ -15,8 +15,9 @@ import (
 )
 
 // ownerReferences returns the ServiceAccount of the operator. It owns the keys, so Kubernetes deletes them when
-// somebody uninstalls Countersign. Until the next installation, anybody can restore votes that were
-// withdrawn, and these would count if the keys stayed. Outside a cluster, the operator has no such account.
+// Countersign is uninstalled. Until the next installation, anyone can restore votes that were withdrawn, and
+// these would count if the keys stayed. Outside a cluster, the operator has no such account.
+// See https://kubernetes.io/docs/concepts/architecture/garbage-collection/
 //
 //guard:i6
 func ownerReferences(ctx context.Context, c client.Client) ([]metav1.OwnerReference, error) {

@@ -75,7 +75,7 @@ func (r *Ring) Load(ctx context.Context) error {
 			r.trustKeys(set)
 			return nil
 		case configMap != nil:
-			return fmt.Errorf("%w; create a new key, after which everybody has to vote again: kubectl delete configmap %s -n %s",
+			return fmt.Errorf("%w; create a new key, after which all votes must be recast: kubectl delete configmap %s -n %s",
 				err, receipt.KeysConfigMap, r.Namespace)
 		case !apierrors.IsNotFound(err):
 			return err
@@ -150,7 +150,7 @@ func (r *Ring) Start(ctx context.Context) error {
 			return maintainPeriod
 		}
 		if err != nil {
-			log.FromContext(ctx).Error(err, "Could not update the keys for receipts")
+			log.FromContext(ctx).Error(err, "Could not update the signing keys")
 		}
 		r.mu.Lock()
 		defer r.mu.Unlock()
@@ -172,7 +172,7 @@ func (r *Ring) Check(*http.Request) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if len(r.set.Keys) == 0 {
-		return errors.New("the keys for receipts are not loaded yet")
+		return errors.New("the signing keys are not loaded yet")
 	}
 	return r.lastErr
 }
@@ -181,7 +181,7 @@ func (r *Ring) Check(*http.Request) error {
 func (r *Ring) Verify(ctx context.Context) error {
 	set := receipt.KeySet{Keys: r.Keys()}
 	if len(set.Keys) == 0 {
-		return errors.New("the keys for receipts are not loaded yet")
+		return errors.New("the signing keys are not loaded yet")
 	}
 	_, err := r.compareConfigMap(ctx, set)
 	return err

@@ -218,7 +218,7 @@ func TestCompromise(t *testing.T) {
 	i.counts(t, approval, false)
 	i.counts(t, rejection, true)
 	if _, err := i.verifier.Authors(authors); err == nil {
-		t.Error("the receipt of the authors is still valid")
+		t.Error("the authors' signature is still valid")
 	}
 }
 

@@ -21,8 +21,8 @@ import (
 // CheckTemplatePath is the URL path of the webhook for CheckTemplates.
 const CheckTemplatePath = "/validate-countersign-dev-v1alpha2-checktemplate"
 
-// handleCheckTemplate refuses the mistakes in spec.api that the schema cannot find. The gate does not depend on it, because such a
-// CheckTemplate never gets a clear answer.
+// handleCheckTemplate rejects the errors in spec.api that the schema cannot find. The gate does not depend on it, because such a
+// CheckTemplate is always inconclusive.
 func handleCheckTemplate(_ context.Context, req admission.Request) admission.Response {
 	var stored, sent v1alpha2.CheckTemplate
 	if err := decodeObjects(req, "CheckTemplate", &stored, &sent); err != nil {
@@ -42,8 +42,8 @@ func handleCheckTemplate(_ context.Context, req admission.Request) admission.Res
 	return admission.Allowed("")
 }
 
-// preconditionWarnings names the new preconditions of a policy that cannot say yes. The CheckTemplate may come later in the same
-// apply, so the webhook cannot refuse the policy.
+// preconditionWarnings names the new preconditions of a policy that cannot pass. The CheckTemplate may come later in the same
+// apply, so the webhook cannot reject the policy.
 func (w *PolicyWebhook) preconditionWarnings(ctx context.Context, stored, sent *v1alpha2.ApprovalPolicy) (warnings []string) {
 	for _, name := range sent.Spec.Requirements.Preconditions {
 		if slices.Contains(stored.Spec.Requirements.Preconditions, name) {
@@ -61,7 +61,7 @@ func (w *PolicyWebhook) preconditionWarnings(ctx context.Context, stored, sent *
 		case api.Uses(v1alpha2.QueryPods):
 			problem = "uses ${pods}, which only a check has"
 		case api.Uses(v1alpha2.QueryTicket) && sent.Spec.Requirements.Attestations == nil:
-			problem = "asks about tickets, and this policy lacks requirements.attestations"
+			problem = "queries tickets, and this policy lacks requirements.attestations"
 		}
 		if problem != "" {
 			warnings = append(warnings, "Candidates will wait for precondition "+name+", because its CheckTemplate "+problem)

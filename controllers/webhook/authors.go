@@ -22,8 +22,8 @@ import (
 // maxAuthors is how many authors the status of a Release can hold.
 const maxAuthors = 64
 
-// checkSpec refuses a spec that cannot be released. It ignores requests that do not change the
-// revision, so that people can always annotate and delete a Release.
+// checkSpec rejects a spec that cannot be released. It ignores requests that do not change the
+// revision, so that users can always annotate and delete a Release.
 //
 //guard:i6
 func (w *Webhook) checkSpec(_ context.Context, r *request) error {
@@ -31,18 +31,19 @@ func (w *Webhook) checkSpec(_ context.Context, r *request) error {
 		return nil
 	}
 	if r.user == w.OperatorUser && !r.isSelfTest(w.OperatorUser) {
-		return refuse("Operator", "You cannot change the spec of a Release as the operator.\nUse your own account instead of %s.", r.user)
+		return deny("Operator", "You cannot change the spec of a Release as the operator.\nUse your own account instead of %s.", r.user)
 	}
 	if !r.provesSender() {
-		return refuse("Credential", "You cannot change Release %s: the request does not prove who sent it.\n"+
-			"Do not use --as. If you do not use it, ask the platform team to accept the login of %s (docs/security/authentication.md).",
+		return deny("Credential", "You cannot change Release %s: the request does not prove who sent it.\n"+
+			"Do not use --as. If you do not use it, ask the platform team to accept the credentials of %s "+
+			"(docs/security/authentication.md).",
 			r.new.Name, r.user)
 	}
 	if r.new.Name == "" {
-		return refuse("Name", "You cannot create a Release without a name.\nWrite metadata.name instead of metadata.generateName.")
+		return deny("Name", "You cannot create a Release without a name.\nWrite metadata.name instead of metadata.generateName.")
 	}
 	if problems := speccheck.Problems(inlineSpec(r.new)); len(problems) > 0 {
-		return refuse("Spec", "The spec of Release %s is not valid:%s", r.new.Name, bulletList(problems))
+		return deny("Spec", "The spec of Release %s is not valid:%s", r.new.Name, bulletList(problems))
 	}
 	return nil
 }
@@ -61,12 +62,12 @@ func (w *Webhook) updateAuthors(ctx context.Context, r *request) error {
 		return nil
 	}
 	if !receipt.IsSafeUser(r.user) {
-		return refuse("Username", "You cannot change Release %s, because your username has unsupported characters.\n"+usernameAdvice,
+		return deny("Username", "You cannot change Release %s, because your username has unsupported characters.\n"+usernameAdvice,
 			r.new.Name, r.user)
 	}
 	specHash, err := digest.SpecHash(r.new.Spec)
 	if err != nil {
-		return refuse("Spec", "The spec of Release %s is not valid:%s", r.new.Name, bulletList([]string{err.Error()}))
+		return deny("Spec", "The spec of Release %s is not valid:%s", r.new.Name, bulletList([]string{err.Error()}))
 	}
 
 	previous, err := w.previousAuthors(r, specHash)
@@ -77,7 +78,7 @@ func (w *Webhook) updateAuthors(ctx context.Context, r *request) error {
 	slices.Sort(authors)
 	authors = slices.Compact(authors)
 	if len(authors) > maxAuthors && !r.restoresActive(specHash) {
-		return refuse("TooManyAuthors", "You cannot change Release %s: it has %d authors since its last promotion, which is the limit.\n"+
+		return deny("TooManyAuthors", "You cannot change Release %s: it has %d authors since its last promotion, which is the limit.\n"+
 			"First get the current candidate approved. Details: %s", r.new.Name, maxAuthors, r.kubectlDescribe())
 	}
 	return w.signAuthors(ctx, r, specHash, authors)
@@ -131,7 +132,7 @@ func authorsOf(user authenticationv1.UserInfo, logins identity.Logins) []string 
 }
 
 // restoresActive reports whether a change returns to the spec of the active revision. That is always
-// possible, so that nobody can lock others out of a Release by many small changes.
+// possible, so that no user can lock others out of a Release by many small changes.
 func (r *request) restoresActive(specHash string) bool {
 	return r.old != nil && r.old.Status.Active != nil && r.old.Status.Active.HasSpecHash(specHash)
 }
@@ -152,7 +153,7 @@ func (w *Webhook) previousAuthors(r *request, specHash string) (receipt.AuthorLi
 	if r.restoresActive(specHash) {
 		return receipt.AuthorList{Names: r.namedAuthors()}, nil
 	}
-	return receipt.AuthorList{}, refuse("AuthorsUnknown",
+	return receipt.AuthorList{}, deny("AuthorsUnknown",
 		"You cannot change Release %s, because the list of its authors is not valid:\n- %s\n"+
 			"First apply the spec of the active revision, then apply this change.\n"+
 			"If there is no active revision, delete the Release and create it again.", r.new.Name, authors.Why)
@@ -167,8 +168,8 @@ func (w *Webhook) knownAuthors(r *request) receipt.AuthorList {
 	return receipt.KnownAuthors(r.old, specHash, w.Cluster, w.Verifier)
 }
 
-// namedAuthors returns the authors in the annotation, even without a valid receipt. The admission
-// policies do not allow anybody to remove one. They ignore an annotation in another format, so this
+// namedAuthors returns the authors in the annotation, even without a valid signature. The admission
+// policies deny the removal of an author. They ignore an annotation in another format, so this
 // function returns nil for it.
 func (r *request) namedAuthors() []string {
 	var names []string

@@ -31,7 +31,7 @@ func promoted(t testing.TB, changes ...func(*v1alpha2.Release)) *v1alpha2.Releas
 	return rel
 }
 
-// Everybody who changes the spec is an author until the next promotion.
+// Every user who changes the spec is an author until the next promotion.
 func TestAuthorsAreRecorded(t *testing.T) {
 	eve := person("eve@corp")
 	seconds := func(rel *v1alpha2.Release) { rel.Spec.ObservationSeconds = 1 }
@@ -78,8 +78,8 @@ func TestForgedAuthors(t *testing.T) {
 	})
 }
 
-// If the record of the authors is invalid, nobody can change the spec, except to restore the active
-// revision.
+// If the record of the authors is invalid, no user can change the spec, except to restore the
+// active revision.
 func TestLostAuthors(t *testing.T) {
 	eve := person("eve@corp")
 	// pending returns a Release with shop:1 active and shop:2 in the spec.
@@ -103,10 +103,10 @@ func TestLostAuthors(t *testing.T) {
 	}
 	cases(t, map[string]write{
 		"NoList":       refused("the list is missing", pending(drop(list, listStamp)), "no list of the authors"),
-		"NoReceipt":    refused("the list has no receipt", pending(drop(listStamp)), "has no receipt"),
-		"OtherList":    refused("the receipt is for another list", pending(set(list, `["zoe@corp"]`)), "does not match its receipt"),
-		"OtherRelease": refused("sec/28: the receipt is for another Release", pending(foreignKey), "for another Release"),
-		"OtherContent": refused("the receipt is for another spec", pending(image("shop:4")), "for another spec"),
+		"NoReceipt":    refused("the list has no receipt", pending(drop(listStamp)), "has no signature"),
+		"OtherList":    refused("the signature is for another list", pending(set(list, `["zoe@corp"]`)), "does not match its signature"),
+		"OtherRelease": refused("sec/28: the signature is for another Release", pending(foreignKey), "for another Release"),
+		"OtherContent": refused("the signature is for another spec", pending(image("shop:4")), "for another spec"),
 		"FirstRelease": refused("no revision is active yet", stored(t, drop(listStamp)), "delete the Release and create it again"),
 		"WayOut":       {reason: "the active revision is already approved, so its author does not matter", by: eve, was: pending(drop(listStamp)), change: image("shop:1"), check: written(dev, "eve@corp")},
 		"WayOutSpelling": {reason: "all users in an unsorted list stay, because the admission policies require it", by: eve, was: pending(set(list, `["zoe@corp","dev@corp","zoe@corp"]`)),
@@ -119,7 +119,7 @@ func TestLostAuthors(t *testing.T) {
 	})
 }
 
-// The status has room for 64 authors only.
+// The status holds at most 64 authors.
 func TestTooManyAuthors(t *testing.T) {
 	var names []string
 	for i := range maxAuthors {
@@ -138,7 +138,7 @@ func TestTooManyAuthors(t *testing.T) {
 	})
 }
 
-// The webhook refuses an invalid spec, but ignores one that is already there.
+// The webhook rejects an invalid spec, but ignores one that is already there.
 func TestInvalidSpecsAreRefused(t *testing.T) {
 	never := func(rel *v1alpha2.Release) { rel.Spec.Template.Spec.RestartPolicy = corev1.RestartPolicyNever }
 	bad := stored(t, never, wroteBy(t, dev))
@@ -154,7 +154,7 @@ func TestInvalidSpecsAreRefused(t *testing.T) {
 func unproven(because string) func(*testing.T, *v1alpha2.Release) {
 	return func(t *testing.T, rel *v1alpha2.Release) {
 		t.Helper()
-		if known, why := provenAuthors(t, rel); known || why != "the receipt of the authors is "+because {
+		if known, why := provenAuthors(t, rel); known || why != "the authors' signature is "+because {
 			t.Errorf("the authors are known (%v), or unknown for another reason: %s", known, why)
 		}
 	}

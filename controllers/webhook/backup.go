@@ -51,11 +51,12 @@ func (r *request) isAdministrator() bool {
 	return hasCertificate && !identity.OfKubernetes(r.user) && !r.people.NamesProgram(r.user)
 }
 
-// checkRestorer refuses a program that the policies do not name. RBAC is not enough: a GitOps controller has
+// checkRestorer denies automation that the policies do not name. RBAC is not enough: a GitOps controller has
 // cluster-admin, and applies whatever developers commit. isTrusted is true if the policies name the user.
 //
-// Velero restores the ApprovalPolicies after the Services. So while no policy covers the namespace, any program with the
-// verb restore can create objects. But such a program cannot confirm the restore.
+// Velero restores the ApprovalPolicies after the Services. So while no policy covers the namespace, any automation with
+// the verb restore can create objects. But it cannot confirm the restore.
+// See https://velero.io/docs/main/restore-reference/
 //
 //guard:i1
 func (w *Webhook) checkRestorer(ctx context.Context, r *request) (isTrusted bool, err error) {
@@ -68,8 +69,9 @@ func (w *Webhook) checkRestorer(ctx context.Context, r *request) (isTrusted bool
 	if isTrusted || r.isAdministrator() || createsBeforePolicies {
 		return isTrusted, nil
 	}
-	return false, refuse("Restorer", "Only cluster administrators and trusted programs can restore a Release.\n"+
-		"To trust %s, add it with RestoreBackups to spec.trustedAutomation of each ApprovalPolicy of namespace %s (docs/operations/recovery.md).",
+	return false, deny("Restorer", "Only cluster administrators and trusted automation can restore a Release.\n"+
+		"To trust %s, add it with RestoreBackups to spec.trustedAutomation of each ApprovalPolicy of namespace %s "+
+		"(docs/operations/recovery.md).",
 		r.user, r.new.Namespace)
 }
 
@@ -85,7 +87,7 @@ func (w *Webhook) handleBackup(ctx context.Context, req admission.Request) admis
 	return response
 }
 
-// checkBackup refuses an object from a backup if its Pods belong to another Release, or if its Release is already running.
+// checkBackup denies an object from a backup if its Pods belong to another Release, or if its Release is already running.
 //
 //guard:i1
 func (w *Webhook) checkBackup(ctx context.Context, req admission.Request) error {
@@ -119,7 +121,7 @@ func (w *Webhook) checkBackup(ctx context.Context, req admission.Request) error 
 
 	for _, template := range []labeled{object.Spec.Template, object.Spec.JobTemplate.Spec.Template} {
 		if other, has := template.Metadata.Labels[v1alpha2.ReleaseLabel]; has && other != r.new.Name {
-			return refuse("Active", "You cannot restore an object of Release %s whose Pods belong to Release %s.\n"+
+			return deny("Active", "You cannot restore an object of Release %s whose Pods belong to Release %s.\n"+
 				"Restore it as the backup has it.", r.new.Name, other)
 		}
 	}
@@ -131,7 +133,7 @@ func (w *Webhook) checkBackup(ctx context.Context, req admission.Request) error 
 	}
 	isRunning := func(rel v1alpha2.Release) bool { return rel.Status.Active != nil || rel.Status.Switch != nil }
 	if slices.ContainsFunc(found.Items, isRunning) {
-		return refuse("Active", "You cannot restore objects of Release %s, which has an active revision.\n"+
+		return deny("Active", "You cannot restore objects of Release %s, which has an active revision.\n"+
 			"To restore only your own objects, add --selector '!%s'. Or restore the backup into another namespace.",
 			r.new.Name, v1alpha2.ReleaseLabel)
 	}
@@ -200,7 +202,7 @@ func (w *Webhook) confirmRestore(ctx context.Context, r *request) error {
 //guard:i1
 func (w *Webhook) checkConfirmation(ctx context.Context, r *request, value string) error {
 	if r.isCreate() || r.specChanged {
-		return refuse("WithChange", "You cannot confirm a restore together with a spec.\n"+
+		return deny("WithChange", "You cannot confirm a restore together with a spec.\n"+
 			"Remove the annotation %s from the manifest.", v1alpha2.RestoreAnnotation)
 	}
 
@@ -209,7 +211,7 @@ func (w *Webhook) checkConfirmation(ctx context.Context, r *request, value strin
 		return err
 	}
 	if !allowed {
-		return refuse("Restorer", "Only cluster administrators and trusted programs can confirm a restore.\n"+
+		return deny("Restorer", "Only cluster administrators and trusted automation can confirm a restore.\n"+
 			"Ask the platform team. You are signed in as %s.", r.user)
 	}
 	isTrusted, err := w.checkRestorer(ctx, r)
@@ -220,13 +222,13 @@ func (w *Webhook) checkConfirmation(ctx context.Context, r *request, value strin
 	command := fmt.Sprintf("kubectl countersign restore %s -n %s", r.new.Name, r.new.Namespace)
 	switch pending := r.old.Status.Restore; {
 	case pending == nil:
-		return refuse("Request", "Release %s waits for no restore.\n"+
+		return deny("Request", "Release %s waits for no restore.\n"+
 			"Only a Release without an active revision can be restored. Details: %s", r.new.Name, r.kubectlDescribe())
 	case value != pending.Digest:
-		return refuse("Digest", "You named %s, which is not the restored revision.\n"+
+		return deny("Digest", "You named %s, which is not the restored revision.\n"+
 			"Check the revision first: %s", wording.ShortDigest(value), command)
 	case !isTrusted && !isSentByHand(r.req):
-		return refuse("Restorer", "A manifest cannot confirm a restore.\n"+
+		return deny("Restorer", "A manifest cannot confirm a restore.\n"+
 			"Remove the annotation %s from it, and run: %s", v1alpha2.RestoreAnnotation, command)
 	}
 	return nil

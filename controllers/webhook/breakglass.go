@@ -13,7 +13,7 @@ import (
 	"github.com/countersign/countersign/internal/revision/digest"
 )
 
-// admitBreakGlass refuses a break-glass request unless every policy allows the user to make one. It warns if
+// admitBreakGlass denies a break-glass request unless every policy allows the user to make one. It warns if
 // the request is not enough for a promotion.
 //
 //guard:i6
@@ -22,7 +22,7 @@ func (w *Webhook) admitBreakGlass(ctx context.Context, r *request, s *receipt.St
 		return err
 	}
 	if len(r.old.Status.BreakGlassReviews) >= approval.ReviewLimit {
-		return refuse("ReviewPending", "You cannot use break-glass for Release %s, because %d earlier uses wait for a review.\n"+
+		return deny("ReviewPending", "You cannot use break-glass for Release %s, because %d earlier uses wait for a review.\n"+
 			"Ask an approver to review them. Details: %s",
 			r.new.Name, approval.ReviewLimit, r.kubectlDescribe())
 	}
@@ -38,7 +38,7 @@ func (w *Webhook) admitBreakGlass(ctx context.Context, r *request, s *receipt.St
 		if slices.Contains(subject.Authors, r.user) {
 			refused = r.explainAuthorship("use break-glass for it")
 		}
-		return refuse("Ineligible", "%s\nDetails: %s", refused, r.kubectlDescribe())
+		return deny("Ineligible", "%s\nDetails: %s", refused, r.kubectlDescribe())
 	}
 
 	votes := receipt.Votes(r.old, w.Cluster, w.Verifier)
@@ -49,8 +49,8 @@ func (w *Webhook) admitBreakGlass(ctx context.Context, r *request, s *receipt.St
 	return nil
 }
 
-// warnOfMissingPeople tells the sender of a break-glass request if it needs a second person, or if nobody would be left to review it.
-// It refuses nothing, because this is an emergency.
+// warnOfMissingPeople tells the sender of a break-glass request if it needs a second person, or if no reviewer would be left. It
+// denies nothing, because this is an emergency.
 func (w *Webhook) warnOfMissingPeople(r *request, policies []approval.Policy, subject approval.Subject, s *receipt.Statement) {
 	own := approval.BreakGlassRequest{Digest: s.Digest, Ticket: s.Ticket, Reason: s.Reason, User: r.user, Groups: s.Groups, At: w.Now()}
 	others := slices.DeleteFunc(receipt.BreakGlassRequests(r.old, w.Cluster, w.Verifier),
@@ -67,16 +67,16 @@ func (w *Webhook) warnOfMissingPeople(r *request, policies []approval.Policy, su
 	}
 }
 
-// admitReview refuses the review of a use of break-glass unless it waits for one, and the user may review it.
+// admitReview denies the review of a use of break-glass unless it waits for one, and the user may review it.
 //
 //guard:i6
 func (w *Webhook) admitReview(ctx context.Context, r *request, s *receipt.Statement) error {
 	i := slices.Index(approval.ReviewIDs(&r.old.Status), s.Use)
 	switch {
 	case len(r.old.Status.BreakGlassReviews) == 0:
-		return refuse("NoReview", "You cannot review a break-glass of Release %s, because none waits for a review.", r.new.Name)
+		return deny("NoReview", "You cannot review a break-glass of Release %s, because none waits for a review.", r.new.Name)
 	case i < 0:
-		return refuse("NoReview", "You cannot review this break-glass, because no use with this ID waits for a review.\n"+
+		return deny("NoReview", "You cannot review this break-glass, because no use with this ID waits for a review.\n"+
 			"See the IDs in status.breakGlassReviews: %s", r.kubectlDescribe())
 	}
 	pending := r.old.Status.BreakGlassReviews[i]
@@ -95,7 +95,7 @@ func (w *Webhook) admitReview(ctx context.Context, r *request, s *receipt.Statem
 	}
 	if ok, why := approval.MayReview(policies, subject, pending.Users(), r.user, s.Groups, s.Permitted...); !ok {
 		refused := withExplanation(fmt.Sprintf("You cannot review break-glass %q", pending.Ticket), why)
-		return refuse("Ineligible", "%s\nDetails: %s", refused, r.kubectlDescribe())
+		return deny("Ineligible", "%s\nDetails: %s", refused, r.kubectlDescribe())
 	}
 	return nil
 }

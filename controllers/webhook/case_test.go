@@ -100,7 +100,7 @@ func approvesNothing(t *testing.T, message string) {
 	}
 }
 
-// readable checks that a refusal fits a terminal, and that its only command is on the last line.
+// readable checks that a denial fits a terminal, and that its only command is on the last line.
 func readable(t *testing.T, message string) {
 	t.Helper()
 	lines := strings.Split(message, "\n")

@@ -24,7 +24,7 @@ import (
 	"github.com/countersign/countersign/internal/workload/servicespec"
 )
 
-// This file looks at the other objects of a chart. Without an answer from the API server, a request gets no warning and no refusal.
+// This file looks at the other objects of a chart. If the API server does not respond, the request is allowed without a warning.
 
 // chartLimits is how many objects of a kind a warning is worth.
 var chartLimits = paging.Limits{PageSize: 32, MaxPages: 4}
@@ -100,7 +100,7 @@ func (w *Webhook) compareServices(ctx context.Context, r *request) error {
 	return nil
 }
 
-// checkSharedService refuses a new Release that would take a Service from the running Pods of another workload. The operator never
+// checkSharedService denies a new Release that would take a Service from the running Pods of another workload. The operator never
 // does that, so the adoption could only wait.
 func (w *Webhook) checkSharedService(ctx context.Context, r *request, spec resolved.Spec, svc *corev1.Service) error {
 	isAdopted := r.isCreate() && v1alpha2.HasService(r.new.Spec.Services, svc.Name) && svc.Labels[v1alpha2.ReleaseLabel] == ""
@@ -116,7 +116,7 @@ func (w *Webhook) checkSharedService(ctx context.Context, r *request, spec resol
 		err := w.Live.Get(ctx, client.ObjectKey{Namespace: svc.Namespace, Name: other.Source}, source)
 		hasOwnPods := err == nil && source.Status.ReadyReplicas > 0 && !source.Spec.Paused
 		if hasOwnPods && servicespec.DeclaresTargetPort(source.Spec.Template.Spec, svc.Spec.Ports) {
-			return refuse("Spec", "Service %s also reaches Deployment %s, which would lose that traffic.\n"+
+			return deny("Spec", "Service %s also reaches Deployment %s, which would lose that traffic.\n"+
 				"If only monitoring uses this Service, remove it from spec.services. Otherwise give each Deployment a Service of its own.",
 				svc.Name, source.Name)
 		}
@@ -146,8 +146,8 @@ func warnOfUnlistedService(ctx context.Context, live client.Reader, namespace st
 	return nil
 }
 
-// checkRename refuses an upgrade that gives the Release of a chart another name. The tool would delete the serving Release next, and
-// the new one has no approved revision. It cannot see that deletion yet, so it goes by what both Releases run.
+// checkRename denies an upgrade that gives the Release of a chart another name. The deployment tool would delete the serving Release
+// next, and the new one has no approved revision. It cannot see that deletion yet, so it goes by what both Releases run.
 func (w *Webhook) checkRename(ctx context.Context, r *request) error {
 	if !r.isCreate() || application.Of(r.new) == "" || w.Live == nil {
 		return nil
@@ -161,7 +161,7 @@ func (w *Webhook) checkRename(ctx context.Context, r *request) error {
 		isServing := old.Status.Active != nil && old.DeletionTimestamp == nil
 		isNeighbor := old.Name != r.new.Name && application.Of(old) == application.Of(r.new)
 		if isServing && isNeighbor && w.runSameComponent(ctx, old, r.new) {
-			return refuse("Spec", "You cannot rename Release %s to %s, because nothing would serve until people approve the new Release.\n"+
+			return deny("Spec", "You cannot rename Release %s to %s, because nothing would serve until the new Release is approved.\n"+
 				"Keep the name %[1]s for the Release; its Deployments and Services can get new names. "+
 				"If you want both Releases, give them different labels %[3]s.", old.Name, r.new.Name, componentLabel)
 		}
@@ -172,7 +172,7 @@ func (w *Webhook) checkRename(ctx context.Context, r *request) error {
 // componentLabel is the label by which a chart tells its Deployments apart.
 const componentLabel = "app.kubernetes.io/component"
 
-// runSameComponent reports whether the first Deployments of two Releases run the same program, in any version.
+// runSameComponent reports whether the first Deployments of two Releases run the same application, in any version.
 func (w *Webhook) runSameComponent(ctx context.Context, a, b *v1alpha2.Release) bool {
 	identify := func(rel *v1alpha2.Release) []string {
 		deployment := &appsv1.Deployment{}

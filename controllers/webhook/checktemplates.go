@@ -14,7 +14,7 @@ import (
 	"github.com/countersign/countersign/internal/approval"
 )
 
-// checkRequiredTemplates refuses a spec that omits or weakens a test that a policy requires by name.
+// checkRequiredTemplates denies a spec that omits or weakens a test that a policy requires by name.
 //
 //guard:i6
 func (w *Webhook) checkRequiredTemplates(ctx context.Context, r *request, policies []approval.Policy) error {
@@ -32,7 +32,7 @@ func (w *Webhook) checkRequiredTemplates(ctx context.Context, r *request, polici
 		}
 	}
 	if policy, problems := approval.LacksTemplates(policies, inlineSpec(r.new), nil, templates); len(problems) > 0 {
-		return refuse("Checks", "Policy %s requires more tests of Release %s:%s", policy, r.new.Name, bulletList(problems))
+		return deny("Checks", "Policy %s requires more tests of Release %s:%s", policy, r.new.Name, bulletList(problems))
 	}
 	return nil
 }

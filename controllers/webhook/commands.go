@@ -60,11 +60,11 @@ func (w *Webhook) knownCommands() []command {
 	}
 }
 
-// admitCommands stores who gives a command, in a second annotation. It refuses a command for another revision than the
-// current one, because a late command must not affect a newer revision. Everybody who can write the
-// Release can give commands, except for the personalCommands.
+// admitCommands stores who gives a command, in a second annotation. It denies a command for another revision than the
+// current one, because a late command must not affect a newer revision. Anyone who can write the Release can give
+// commands, except for the personalCommands.
 //
-// Removing the annotation cancels the command, but does not undo its effects. If a program removes
+// Removing the annotation cancels the command, but does not undo its effects. If automation removes
 // the annotation of another user, admitCommands restores it. A GitOps sync removes everything that
 // is not in Git, although no person wants to cancel the command.
 //
@@ -139,7 +139,7 @@ func (r *request) warnOfRollbackRisks() {
 
 	for _, step := range status.PrePromotionJobs {
 		if step.Digest == status.Active.Digest {
-			r.warn("The rollback does not undo step %s, so the previous version runs on the data that it has changed", step.Name)
+			r.warn("The rollback does not undo Job %s, so the previous version runs on the data that it has changed", step.Name)
 		}
 	}
 	for _, old := range ptr.Deref(target, v1alpha2.RevisionStatus{}).Config {
@@ -168,14 +168,14 @@ func (w *Webhook) warnIfOperatorIsDown(ctx context.Context, r *request) {
 	}
 	if w.Now().Sub(lease.Spec.RenewTime.Time) > maxLeaseAge {
 		r.warn("The operator is not running, so nothing happens until the platform team starts it. " +
-			"To roll back meanwhile: docs/operations/recovery.md, Roll back without the operator")
+			"To roll back meanwhile: docs/operations/recovery.md, Rollback without the operator")
 	}
 }
 
 //guard:i6
 func (w *Webhook) checkCommand(ctx context.Context, r *request, cmd command, value string) error {
 	if r.isCreate() {
-		return refuse("AtCreation", "You cannot create a Release with the annotation %s.\nRemove it from the manifest.", cmd.key)
+		return deny("AtCreation", "You cannot create a Release with the annotation %s.\nRemove it from the manifest.", cmd.key)
 	}
 	if verb, isPersonal := personalCommands[cmd.key]; isPersonal {
 		if err := r.checkPerson(verb); err != nil {
@@ -187,15 +187,15 @@ func (w *Webhook) checkCommand(ctx context.Context, r *request, cmd command, val
 	if whyNot != "" {
 		mayMeanReinstate := cmd.key == v1alpha2.RollbackAnnotation || cmd.key == v1alpha2.RetryAnnotation
 		if mayMeanReinstate && r.old.Status.RolledBack.MayBeReinstated(w.Now()) {
-			return refuse("Request", "%s\nIf the last rollback was a mistake, reinstate that version: %s",
+			return deny("Request", "%s\nIf the last rollback was a mistake, reinstate that version: %s",
 				whyNot, r.commandFor(v1alpha2.ReinstateAnnotation, r.old.Status.RolledBack.Digest))
 		}
-		return refuse("Request", "%s\nDetails: %s", whyNot, r.kubectlDescribe())
+		return deny("Request", "%s\nDetails: %s", whyNot, r.kubectlDescribe())
 	}
 
 	if cmd.key == v1alpha2.ReinstateAnnotation {
 		if value != validValue { // the advice has no lookup, which would restore a revision that the user has not named
-			return refuse("Request", "You named %s, which the last rollback did not replace.\n"+
+			return deny("Request", "You named %s, which the last rollback did not replace.\n"+
 				"See its digest in status.rolledBack: %s", wording.ShortDigest(value), r.kubectlDescribe())
 		}
 		return w.checkEligibility(ctx, r, cmd.key)
@@ -207,7 +207,7 @@ func (w *Webhook) checkCommand(ctx context.Context, r *request, cmd command, val
 	if value == validValue || (cmd.isAlsoValid != nil && cmd.isAlsoValid(r.old, value)) {
 		return nil
 	}
-	return refuse("Request", "Your request does not match the current state of Release %s (%s).%s\n"+
+	return deny("Request", "Your request does not match the current state of Release %s (%s).%s\n"+
 		"Check the Release. If you still want this, run: %s", r.new.Name, cmd.key, cmd.formHint, r.commandFor(cmd.key, validValue))
 }
 
@@ -218,7 +218,7 @@ func (r *request) commandFor(key, validValue string) string {
 	return r.kubectlAnnotate(key + "=" + anyDigest.ReplaceAllString(validValue, "DIGEST"))
 }
 
-// checkEligibility is for the commands that overrule the safety net. It refuses authors, and people whom no policy names.
+// checkEligibility is for the commands that overrule the safety net. It denies authors, and users whom no policy names.
 //
 //guard:i6
 func (w *Webhook) checkEligibility(ctx context.Context, r *request, key string) error {
@@ -241,7 +241,7 @@ func (w *Webhook) checkEligibility(ctx context.Context, r *request, key string) 
 		why = approval.WhyObservationCannotEnd(policies, r.old.Status.Active, w.Now(), r.user, groups, permitted...)
 	}
 	if why.Reason != "" {
-		return refuse("Ineligible", "%s", withExplanation("You cannot "+what+" of Release "+r.new.Name, why))
+		return deny("Ineligible", "%s", withExplanation("You cannot "+what+" of Release "+r.new.Name, why))
 	}
 	return nil
 }
@@ -311,7 +311,7 @@ func retryTarget(rel *v1alpha2.Release) (name, whyNot string) {
 		return "", "You cannot retry Release " + rel.Name + ", because it has no candidate.\nApply the spec that you want."
 	case candidate.Halted == nil:
 		return "", "You cannot retry Release " + rel.Name + ", because its candidate has not failed.\n" +
-			"If people rejected it, ask them to withdraw."
+			"If it was rejected, ask the approver to withdraw."
 	case !candidate.Halted.Retryable():
 		return "", "You cannot retry Release " + rel.Name + ". Change its spec instead (" + candidate.Halted.Reason + ")."
 	default:

@@ -12,8 +12,8 @@ import (
 	"github.com/countersign/countersign/internal/text/wording"
 )
 
-// keepComments allows only the voter to write the comment on a vote. It runs after signStatement, so
-// that one request can have both. Like the vote, a comment needs the person's own credentials.
+// keepComments allows only the approver to write the comment on a vote. It runs after signStatement,
+// so that one request can have both. Like the vote, a comment needs the person's own credentials.
 //
 //guard:i6
 func (w *Webhook) keepComments(_ context.Context, r *request) error {
@@ -48,8 +48,8 @@ func (r *request) removeCommentsOfEarlierVotes() {
 	}
 }
 
-// keepCommentOfOthers restores a comment that the request removes. Only the voter can remove it, and the operator when the
-// vote is obsolete.
+// keepCommentOfOthers restores a comment that the request removes. Only the approver can remove it, and the operator when
+// the vote is obsolete.
 //
 //guard:i6
 func (w *Webhook) keepCommentOfOthers(r *request, slot, voter string) {
@@ -63,19 +63,19 @@ func (w *Webhook) keepCommentOfOthers(r *request, slot, voter string) {
 	}
 }
 
-// checkComment refuses a new or changed comment, unless the voter writes it as one short line.
+// checkComment denies a new or changed comment, unless the approver writes it as one short line.
 //
 //guard:i6
 func (w *Webhook) checkComment(r *request, slot, voter string) error {
 	switch {
 	case r.isCreate():
-		return refuse("AtCreation", "You cannot create a Release with comments.\n"+
+		return deny("AtCreation", "You cannot create a Release with comments.\n"+
 			"Remove the annotations %s* from the manifest.", v1alpha2.CommentPrefix)
 	case voter == "":
-		return refuse("Comment", "You can comment only on your own vote, and there is no vote %q.\n"+
+		return deny("Comment", "You can comment only on your own vote, and there is no vote %q.\n"+
 			"Vote first: %s", slot, r.kubectlStatement(w.voteKind()))
 	case voter != r.user:
-		return refuse("Comment", "You can comment only on your own vote, and the vote %q belongs to %s.\nComment on your own vote: %s",
+		return deny("Comment", "You can comment only on your own vote, and the vote %q belongs to %s.\nComment on your own vote: %s",
 			slot, voter, r.kubectlAnnotate(v1alpha2.CommentPrefix+"$USER=TEXT"))
 	}
 	if err := r.checkPerson("vote"); err != nil {
@@ -85,9 +85,9 @@ func (w *Webhook) checkComment(r *request, slot, voter string) error {
 	comment := r.new.Annotations[v1alpha2.CommentPrefix+slot]
 	switch {
 	case len(comment) > receipt.MaxComment:
-		return refuse("Comment", "Your comment is too long: it has %d bytes, and the limit is %d.", len(comment), receipt.MaxComment)
+		return deny("Comment", "Your comment is too long: it has %d bytes, and the limit is %d.", len(comment), receipt.MaxComment)
 	case wording.OneLine(comment) != comment:
-		return refuse("Comment", "Your comment has control characters or line breaks.\nWrite it in one line.")
+		return deny("Comment", "Your comment has control characters or line breaks.\nWrite it in one line.")
 	}
 	return nil
 }

@@ -24,8 +24,8 @@ import (
 const ConfigPath = "/mutate-v1-config"
 
 // ConfigWebhook signs who changes ConfigMaps and Secrets, in the namespaces with the label
-// admission.countersign.dev/governed. Without a receipt, a change needs one more approver. So the
-// webhook never refuses a request, and the API server does not wait for it if it does not answer.
+// admission.countersign.dev/governed. Without a signature, a change needs one more approver. So the
+// webhook never denies a request, and the API server does not wait for it if it does not respond.
 type ConfigWebhook struct {
 	Signer  *receipt.Signer
 	Logins  identity.Logins
@@ -42,8 +42,8 @@ type ConfigWebhook struct {
 	people identity.Rule
 }
 
-// Handle reviews one request. If it cannot sign a change, it removes the earlier receipt. That receipt
-// would name its author again as soon as somebody restores the data.
+// Handle reviews one request. If it cannot sign a change, it removes the earlier signature. That
+// signature would name its author again as soon as the data is restored.
 func (w *ConfigWebhook) Handle(ctx context.Context, req admission.Request) admission.Response {
 	stored := blankConfig(req.Kind.Kind)
 	sent := blankConfig(req.Kind.Kind)

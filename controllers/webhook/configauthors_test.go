@@ -263,7 +263,7 @@ func (i indexes) Get(_ context.Context, key client.ObjectKey, o client.Object, _
 
 func (indexes) List(context.Context, client.ObjectList, ...client.ListOption) error { return nil }
 
-// Everybody who can connect to the webhook could write such a receipt before the namespace gets its label.
+// Anyone who can connect to the webhook could write such a signature before the namespace gets its label.
 func TestNoReceiptWithoutTheLabel(t *testing.T) {
 	w := newConfigWrites(t)
 	w.webhook.Reader = indexes{}

@@ -12,8 +12,8 @@ import (
 	"github.com/countersign/countersign/internal/text/jsonsize"
 )
 
-// A review reads other objects for warnings and for early refusals, and continues without them if the API server is slow.
-// All these reads share one deadline. Otherwise their timeouts add up, and the write fails or loses its receipt.
+// A review reads other objects for warnings and for early denials, and continues without them if the API server is slow.
+// All these reads share one deadline. Otherwise their timeouts add up, and the write fails or loses its signature.
 
 // endOfOptionalReads is the key of that deadline in a context.
 type endOfOptionalReads struct{}

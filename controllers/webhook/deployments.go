@@ -41,7 +41,7 @@ const DeploymentPath = "/mutate-apps-v1-deployment"
 const maxHashedBytes = 512 << 10
 
 // DeploymentWebhook signs who changes a Deployment or CronJob in a governed namespace. It does so for all of these objects,
-// because Helm creates them before their Release. It never refuses a request.
+// because Helm creates them before their Release. It never denies a request.
 //
 // It also keeps the objects in spec.workloads paused or suspended, and gives such a Deployment the status from package mirror.
 type DeploymentWebhook struct {
@@ -56,7 +56,7 @@ type DeploymentWebhook struct {
 	Now          func() time.Time
 }
 
-// Handle reviews one request. If it cannot sign a change, it removes the earlier receipt, as ConfigWebhook does.
+// Handle reviews one request. If it cannot sign a change, it removes the earlier signature, as ConfigWebhook does.
 //
 //guard:i6
 func (w *DeploymentWebhook) Handle(ctx context.Context, req admission.Request) admission.Response {
@@ -142,9 +142,9 @@ func formerReleaseOf(annotations map[string]string, isPaused bool) string {
 	return ""
 }
 
-// leftPausedWarning is for a user who changes an object whose Release somebody has deleted.
+// leftPausedWarning is for a user who changes an object whose Release has been deleted.
 func leftPausedWarning(ref v1alpha2.ConfigRef, release client.ObjectKey) string {
-	return fmt.Sprintf("This starts nothing, because %s %s has been stopped since somebody deleted Release %s. "+
+	return fmt.Sprintf("This starts nothing, because %s %s has been stopped since the deletion of Release %s. "+
 		"Create that Release again. To run without it, a countersign-release-owner then runs: kubectl countersign leave %[3]s -n %s",
 		ref.Kind, ref.Name, release.Name, release.Namespace)
 }
@@ -231,7 +231,7 @@ func pauseAndLabel(object client.Object, release string) (operations []jsonpatch
 //
 //  1. A chart applies suspend: false. The stored CronJob gets suspend: true and the annotation. The returned patch takes
 //     the field from the chart's field manager, whose value the webhook has overwritten.
-//  2. Somebody adds a label. That request has suspend: true only because it is the stored value, so the annotation stays.
+//  2. A user adds a label. That request has suspend: true only because it is the stored value, so the annotation stays.
 //  3. The chart applies suspend: true. No value changes, but the metadata shows that a manifest has set the field. So the
 //     annotation is removed.
 //

@@ -128,7 +128,7 @@ func TestWarningsAboutAChangeOfAPolicy(t *testing.T) {
 		"an overlap":        {sent: policy("new", "prod-shop", 1), want: []string{"turns off that of policy all", "approvals of both"}},
 		"with break-glass":  {sent: policy("new", "*", 1, "sre"), want: []string{"approvals of both"}},
 		"a known overlap":   {stored: policy("new", "prod-shop", 1), sent: policy("new", "prod-shop", 2)},
-		"fewer approvals":   {stored: policy("new", "test", 2), sent: policy("new", "test", 1), want: []string{"can be promoted at once"}},
+		"fewer approvals":   {stored: policy("new", "test", 2), sent: policy("new", "test", 1), want: []string{"can be promoted immediately"}},
 	} {
 		if got := policyChangeWarnings(&c.stored, &c.sent, all); !slices.EqualFunc(got, c.want, strings.Contains) {
 			t.Errorf("%s: got %q, want %q", name, got, c.want)

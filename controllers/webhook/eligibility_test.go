@@ -14,7 +14,7 @@ import (
 	"github.com/countersign/countersign/api/v1alpha2"
 )
 
-// The webhook refuses a vote that cannot count, and names the people who can approve.
+// The webhook denies a vote that cannot count, and names the users who can approve.
 func TestEligibility(t *testing.T) {
 	elsewhere := prod()
 	elsewhere.Spec.Namespaces = []string{"bank"}
@@ -42,12 +42,12 @@ func TestEligibility(t *testing.T) {
 			says: []string{"no rule names eve@corp", "prod/qa, prod/security", "- 1 approval from a member of oidc:qa (rule prod/qa)"}},
 		"NotNamedRejects": {reason: "a rejection without any effect would mislead its voter", by: person("eve@corp", "oidc:dev"), change: rejects, refused: "Ineligible",
 			says: []string{"You cannot reject Release shop: no rule names eve@corp", "prod/qa, prod/security"}},
-		"SeatRejects": {reason: "people who could approve can reject, and the warning explains the effect", change: rejects, warns: "it does not block the candidate, because its voter has no veto", check: counts("x=" + qa + " reject")},
+		"SeatRejects": {reason: "people who could approve can reject, and the warning explains the effect", change: rejects, warns: "it does not block the candidate, because the user has no veto", check: counts("x=" + qa + " reject")},
 		"ExMemberRejects": {reason: "people who have approved can always reject instead", by: person(qa), was: stored(t, voted(t, "x", qa, candidate)), change: rejects, warns: "it does not block the candidate",
 			check: counts("x=" + qa + " reject")},
 		"VetoRejects": {reason: "a person with a veto can use it", by: person(carol), change: rejects, check: counts("x=" + carol + " reject")},
 		"Reserve": {reason: "a vote in reserve is accepted with a warning", was: stored(t, voted(t, "a", "ann@corp", candidate)), change: cast,
-			warns: "does not count now: it is in reserve", check: counts("a=ann@corp approve", "x="+qa+" approve")},
+			warns: "does not count now: it is recorded, but each rule that accepts this approver was already satisfied", check: counts("a=ann@corp approve", "x="+qa+" approve")},
 		"OneMore": {reason: "an unknown author of a ConfigMap makes an extra vote necessary, so it is not in reserve", change: cast,
 			was: stored(t, voted(t, "a", "ann@corp", candidate), func(rel *v1alpha2.Release) {
 				rel.Status.Candidate.UnknownAuthors = v1alpha2.UnknownAuthors{{Kind: v1alpha2.ConfigMap, Name: "settings"}}
@@ -58,8 +58,8 @@ func TestEligibility(t *testing.T) {
 		"NoPolicy":        {reason: "sec/62: without a policy no vote counts", policies: []client.Object{}, change: cast, refused: "NoPolicy", says: []string{"namespace shop", "kubectl get approvalpolicies"}},
 		"PolicyElsewhere": {reason: "a policy for another namespace does not apply", policies: []client.Object{elsewhere}, change: rejects, refused: "NoPolicy"},
 		"AuthorsUnknown": {reason: "while the authors are unknown, nobody can approve", was: noReceipt, change: cast, refused: "AuthorsUnknown",
-			says: []string{"it is unknown who changed this release", "Apply the active revision, then apply the change again.", "the receipt of the authors is not valid"}},
-		"AuthorsOfOtherContent": {reason: "the receipt of the authors is for another spec", was: stored(t, image("shop:2"), func(rel *v1alpha2.Release) {
+			says: []string{"it is unknown who changed this release", "Apply the active revision, then apply the change again.", "the authors' signature is not valid"}},
+		"AuthorsOfOtherContent": {reason: "the authors' signature is for another spec", was: stored(t, image("shop:2"), func(rel *v1alpha2.Release) {
 			rel.Status.Candidate.SpecHash = revision(t, rel.Spec)
 		}), change: cast, refused: "AuthorsUnknown", says: []string{"for another spec"}},
 		"UnknownVeto": {reason: "a veto is accepted, and counts as soon as the authors are known", by: person(carol), was: noReceipt, change: rejects, warns: "does not count now", check: counts("x=" + carol + " reject")},
@@ -103,7 +103,7 @@ func (brokenReader) List(context.Context, client.ObjectList, ...client.ListOptio
 	return errors.New("the cache is not there")
 }
 
-// If the policies cannot be read, nobody can vote.
+// If the policies cannot be read, no user can vote.
 func TestPoliciesCannotBeRead(t *testing.T) {
 	w := webhook(t)
 	w.Reader = brokenReader{}

@@ -20,8 +20,9 @@ import (
 	"github.com/countersign/countersign/internal/server/paging"
 )
 
-// The webhook has seconds to find the step that names a new Job, and a namespace can have 1,000 large Releases. So a Release has a
-// label for each of its hooks, and the API server does the search. A label cannot have a star, so its value is a hash:
+// The webhook has seconds to find the pre-promotion Job that references a new Job, and a namespace can have 1,000 large Releases.
+// So a Release has a label for each of its hooks, and the API server does the search. A label cannot contain a wildcard, so its
+// value is a hash:
 //
 //	prePromotionJobs:                                   labels:
 //	- jobRef: {name: shop-migrate-*}      hooks.countersign.dev/0: the hash of shop-migrate-*
@@ -79,7 +80,7 @@ func (s stepSearch) findStep(ctx context.Context) (*releaseStep, error) {
 	return s.findByHookLabels(ctx)
 }
 
-// findByHookLabels asks for all positions at once, because the API server can delay each list by 100 ms.
+// findByHookLabels queries all positions concurrently, because the API server can delay each list by 100 ms.
 //
 //guard:i20
 func (s stepSearch) findByHookLabels(ctx context.Context) (*releaseStep, error) {

@@ -29,8 +29,8 @@ const (
 	PinPath       = "/mutate-v1-pin-pod"
 )
 
-// Helm and the GitOps tools create a new Deployment or CronJob before the Release that names it. handleFirstPods refuses its first
-// ReplicaSet or Job until that Release has had its time. Kubernetes tries again by itself, so nothing has to end the delay, and a
+// Helm and the GitOps tools create a new Deployment or CronJob before the Release that names it. handleFirstPods denies its first
+// ReplicaSet or Job until that Release has had its time. Kubernetes retries automatically, so nothing has to end the delay, and a
 // workload also starts while Countersign is down. On a first installation, nothing shows yet whether a Release follows.
 //
 //guard:i19

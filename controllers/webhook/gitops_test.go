@@ -14,7 +14,7 @@ func TestASyncThatEndsAPauseWarns(t *testing.T) {
 	paused.Spec.Paused = true
 	resume := func(rel *v1alpha2.Release) { rel.Spec.Paused = false }
 
-	write{by: person(bot), was: paused, change: resume, warns: "ends the pause of Release shop"}.run(t)
+	write{by: person(bot), was: paused, change: resume, warns: "resumes Release shop"}.run(t)
 	write{by: person(dev), was: paused, change: resume}.run(t)
 }
 

@@ -82,7 +82,7 @@ func limitDecodedSize(next http.Handler) http.Handler {
 			return
 		case size > smallDecodedRequest:
 			if err := decodedBytes.Acquire(r.Context(), size); err != nil {
-				http.Error(w, "too many reviews at once", http.StatusServiceUnavailable)
+				http.Error(w, "too many concurrent reviews", http.StatusServiceUnavailable)
 				return
 			}
 			defer decodedBytes.Release(size)
@@ -126,7 +126,7 @@ func (l limiter) limit(next http.Handler) http.Handler {
 			running = l.large
 		}
 		if !l.waitForTurn(ctx, running) {
-			http.Error(w, "too many reviews at once", http.StatusServiceUnavailable)
+			http.Error(w, "too many concurrent reviews", http.StatusServiceUnavailable)
 			return
 		}
 		defer func() { <-running }()

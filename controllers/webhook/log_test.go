@@ -22,7 +22,7 @@ func TestRefusalsAreLogged(t *testing.T) {
 	webhook(t, prod()).Handle(ctx, updating(t, person(dev), was, now))
 	webhook(t, prod()).Handle(ctx, creating(t, person(dev), now))
 	for i, want := range []string{`"digest"="sha256:c" "phase"="Testing"`, `"digest"="" "phase"=""`} {
-		want = `"level"=0 "msg"="Refused a write" "namespace"="shop" "release"="shop" ` + want + ` "user"="` + dev + `" "reason"="Spec"`
+		want = `"level"=0 "msg"="Denied a write" "namespace"="shop" "release"="shop" ` + want + ` "user"="` + dev + `" "reason"="Spec"`
 		if len(lines) != 2 || lines[i] != want {
 			t.Errorf("it logs\n%q, want\n%q", lines, want)
 		}
@@ -36,7 +36,7 @@ func TestRefusedPoliciesAreLogged(t *testing.T) {
 	var line string
 	ctx := log.IntoContext(t.Context(), funcr.New(func(_, args string) { line = args }, funcr.Options{}))
 	(&PolicyWebhook{Reader: webhook(t).Reader, Now: noon}).Handle(ctx, req)
-	if want := `"level"=0 "msg"="Refused a policy" "policy"="prod" "user"="` + dev + `"`; line != want {
+	if want := `"level"=0 "msg"="Denied a policy" "policy"="prod" "user"="` + dev + `"`; line != want {
 		t.Errorf("it logs %q, want %q", line, want)
 	}
 }

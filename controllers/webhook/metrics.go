@@ -14,9 +14,9 @@ import (
 var decisions = prometheus.NewCounterVec(prometheus.CounterOpts{
 	Name: "countersign_admission_decisions_total",
 	Help: "Writes to Releases, ApprovalPolicies, ConfigMaps and Secrets that the webhook reviewed, " +
-		"with the reason for each refusal. " +
+		"with the reason for each denial. " +
 		"The reason Error means that the webhook itself failed: look at the log of countersign-webhook. " +
-		"For other reasons, the refusal told the user what to do instead.",
+		"For other reasons, the denial told the user what to do instead.",
 }, []string{"handler", "operation", "allowed", "reason"})
 
 // Values of the label handler.
@@ -29,7 +29,7 @@ const (
 // Collectors returns the metrics of the webhook.
 func Collectors() []prometheus.Collector { return []prometheus.Collector{decisions} }
 
-// countDecision counts a decision. Anybody who can connect to the webhook can send any operation. Each value
+// countDecision counts a decision. Anyone who can connect to the webhook can send any operation. Each value
 // of a label takes memory, so unknown operations count as "other".
 //
 //guard:metrics

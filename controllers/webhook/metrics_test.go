@@ -20,7 +20,7 @@ func decided(t *testing.T, labels ...string) float64 {
 	return m.GetCounter().GetValue()
 }
 
-// Each decision is counted. Unknown operations share one series. Otherwise anybody who can connect
+// Each decision is counted. Unknown operations share one series. Otherwise anyone who can connect
 // to the webhook could create any number of series.
 func TestDecisionsAreCounted(t *testing.T) {
 	odd := admission.Request{AdmissionRequest: admissionv1.AdmissionRequest{Operation: "NONSENSE"}}

@@ -27,7 +27,7 @@ import (
 	"github.com/countersign/countersign/internal/workload/hook"
 )
 
-// These are the URL paths of the webhooks for objects that a chart has beside its workloads. Neither webhook refuses a request.
+// These are the URL paths of the webhooks for objects that a chart has beside its workloads. Neither webhook denies a request.
 const (
 	BudgetPath   = "/mutate-policy-v1-poddisruptionbudget"
 	DeletionPath = "/warn-of-deletion"
@@ -118,7 +118,7 @@ func (w *Webhook) warnOfRequiredSource(ctx context.Context, req admission.Reques
 			"Unless you are uninstalling, change that entry of the Release", rel.Name, kindAndName(req))}
 	}
 	return []string{fmt.Sprintf("The Pods of %s keep running, because Release %s still names it. "+
-		"To end the application: kubectl delete release %[2]s -n %s", kindAndName(req), rel.Name, rel.Namespace)}
+		"To remove the application: kubectl delete release %[2]s -n %s", kindAndName(req), rel.Name, rel.Namespace)}
 }
 
 // hasLostAllServices reports whether a Release lists Services, and none of them exists. An incomplete list counts as no.
@@ -143,7 +143,8 @@ func returningClaimWarnings(rel *v1alpha2.Release, source client.Object) (warnin
 		hasPods := !object.OnlyForRollback || (rel.Status.Previous != nil && rel.HasColors())
 		isHeldByPods := object.Kind == "PersistentVolumeClaim" && object.Missing && hasPods
 		if isHeldByPods && slices.ContainsFunc(content.Pod().Spec.Volumes, usesClaim) {
-			warnings = append(warnings, "PersistentVolumeClaim "+object.Name+" has been deleted, and ends with the last Pod that uses it. "+
+			warnings = append(warnings, "PersistentVolumeClaim "+object.Name+" has been deleted, "+
+				"and is removed with the last Pod that uses it. "+
 				"Save its data now. When it is gone, apply again")
 		}
 	}

@@ -12,24 +12,25 @@ import (
 // usernameAdvice explains which usernames a receipt can contain.
 const usernameAdvice = "You are signed in as %.64q. Ask for an account whose name has only letters, digits and @._:/#+=-"
 
-// checkPerson refuses users who are not people with their own credentials. verb completes the sentence "You cannot ...".
+// checkPerson denies all but human users with their own credentials. verb completes the sentence "You cannot ...".
 //
 //guard:i6
 func (r *request) checkPerson(verb string) error {
 	switch {
 	case identity.OfKubernetes(r.user):
-		return refuse("Bot", "Only people can %s.\n"+
+		return deny("Bot", "Only people can %s.\n"+
 			"%s is not a person. Ask a person whom the policy names. Details: %s", verb, r.user, r.kubectlDescribe())
 	case !receipt.IsSafeUser(r.user):
-		return refuse("Username", "You cannot %s, because your username has unsupported characters.\n"+usernameAdvice, verb, r.user)
+		return deny("Username", "You cannot %s, because your username has unsupported characters.\n"+usernameAdvice, verb, r.user)
 	case !r.people.IsPerson(r.user):
-		return refuse("Bot", "Only people can %s.\n"+
-			"%s is not a person in this cluster. If you are one, ask the platform team to set the chart value people (docs/security/authentication.md).",
+		return deny("Bot", "Only people can %s.\n"+
+			"%s is not a person in this cluster. If you are one, ask the platform team to set the chart value people "+
+			"(docs/security/authentication.md).",
 			verb, r.user)
 	case !r.logins.ProvePersonalLogin(r.req.UserInfo.Extra):
-		return refuse("Credential", "You cannot %s: the request does not prove that %s signed in personally.\n"+
-			"Do not use --as. If you do not use it, your login lacks %s. "+
-			"Ask the platform team for a login that can vote (docs/security/authentication.md).",
+		return deny("Credential", "You cannot %s: the request does not prove that %s signed in personally.\n"+
+			"Do not use --as. If you do not use it, your credentials lack %s. "+
+			"Ask the platform team for personal credentials (docs/security/authentication.md).",
 			verb, r.user, r.logins.DescribeAccepted())
 	}
 	return nil

@@ -30,9 +30,9 @@ const PolicyPath = "/mutate-countersign-dev-v1alpha2-approvalpolicy"
 // memory. The admission policy releases-and-policies-stay-usable limits the size of each.
 const MaxPolicies = 300
 
-// PolicyWebhook refuses an ApprovalPolicy with mistakes, so that its owners learn about them early.
-// It also limits the number of policies. The approval gate does not depend on it, because an invalid
-// policy blocks all promotions anyway. For the AuditRecord of the policy, it signs who changes the spec.
+// PolicyWebhook rejects an invalid ApprovalPolicy, so that its owners learn about the errors early. It
+// also limits the number of policies. The approval gate does not depend on it, because an invalid policy
+// blocks all promotions anyway. For the AuditRecord of the policy, it signs who changes the spec.
 type PolicyWebhook struct {
 	// Reader lists the other ApprovalPolicies.
 	Reader client.Reader
@@ -63,7 +63,7 @@ func (w *PolicyWebhook) reviewPolicy(ctx context.Context, req admission.Request)
 	}
 	if req.Operation == admissionv1.Create && len(others.Items) >= MaxPolicies {
 		return admission.Denied(fmt.Sprintf("You cannot create another ApprovalPolicy, because the cluster has %d, which is the limit.\n"+
-			"Add the namespaces to an existing policy, or delete a policy that nobody needs.\n"+
+			"Add the namespaces to an existing policy, or delete an unused policy.\n"+
 			"To stop all releases, set spec.changeFreeze of an existing policy.", len(others.Items))), "TooMany"
 	}
 
@@ -86,7 +86,7 @@ func (w *PolicyWebhook) reviewPolicy(ctx context.Context, req admission.Request)
 		return admission.Denied(fmt.Sprintf("ApprovalPolicy %s is not valid:%s", sent.Name, bulletList(problems))), "Unsatisfiable"
 	}
 	if len(invalid) > 0 {
-		log.FromContext(ctx).Info("Refused a policy", "policy", sent.Name, "user", req.UserInfo.Username)
+		log.FromContext(ctx).Info("Denied a policy", "policy", sent.Name, "user", req.UserInfo.Username)
 		message := fmt.Sprintf("ApprovalPolicy %s would block all promotions:%s", sent.Name, bulletList(invalid))
 		return admission.Denied(message), "Unsatisfiable"
 	}
@@ -114,7 +114,7 @@ func policyWarnings(policy approval.Policy) []string {
 	hasBreakGlassOrPrograms := policy.BreakGlass != nil || len(policy.Programs) > 0
 	if !hasRules && !policy.WithoutApproval && hasBreakGlassOrPrograms {
 		warnings = append(warnings, "This policy has no rules, so its breakGlass and trustedAutomation can only restrict other policies. "+
-			"A group or program counts only if this policy lists it too")
+			"A group or identity counts only if this policy lists it too")
 	}
 	if freeze := approval.ChangeFreeze([]approval.Policy{policy}); freeze.Reason != "" {
 		warnings = append(warnings, freeze.String())
@@ -127,7 +127,7 @@ func policyChangeWarnings(stored, sent *v1alpha2.ApprovalPolicy, all []v1alpha2.
 	before := approval.FromSpec(stored.Name, stored.Spec)
 	after := approval.FromSpec(sent.Name, sent.Spec)
 	if requiredApprovals(after) < requiredApprovals(before) {
-		warnings = append(warnings, "This policy now requires fewer approvals, so a candidate that waits can be promoted at once")
+		warnings = append(warnings, "This policy now requires fewer approvals, so a waiting candidate can be promoted immediately")
 	}
 	if after.UnmanagedWorkloads.Action == v1alpha2.DenyUnmanaged && before.UnmanagedWorkloads.Action != v1alpha2.DenyUnmanaged {
 		warnings = append(warnings, "In these namespaces, Kubernetes can no longer replace Pods that belong to no Release, "+
@@ -176,7 +176,7 @@ func coversNamespaceOf(policy, other *v1alpha2.ApprovalPolicy) bool {
 	})
 }
 
-// signChange adds the user of a request to the signed changes of a policy, in the same way as for a ConfigMap. It never refuses a write.
+// signChange adds the user of a request to the signed changes of a policy, in the same way as for a ConfigMap. It never denies a write.
 //
 //guard:i22
 func (w *PolicyWebhook) signChange(ctx context.Context, req admission.Request, stored, sent *v1alpha2.ApprovalPolicy) admission.Response {

@@ -52,7 +52,7 @@ func TestPolicies(t *testing.T) {
 		"NeverOpens":   {"a window that never opens", nil, spec(allow("0 9 30 2 *", "")), "never occurs, because no year has this day", ""},
 		"NoZone":       {"a zone that does not exist", nil, spec(allow("0 9 * * *", "Europe/Atlantis")), "ApprovalPolicy p would block all promotions:\n- windows.timeZone \"Europe/Atlantis\"", ""},
 		"BadSchedule":  {"an invalid schedule is refused", nil, spec(allow("0 25 * * *", "")), "windows.allow[0].schedule", ""},
-		"Few":          {"too few people cause only a warning, because other policies can add accounts", nil, spec(few), "", "p/qa needs 1 more approval, but nobody else can approve"},
+		"Few":          {"too few people cause only a warning, because other policies can add accounts", nil, spec(few), "", "p/qa needs 1 more approval, but no other user can approve"},
 		"ChangeFreeze": {"a warning says how to end a change freeze", nil, spec(freeze), "", "policy p has a change freeze: INC-1"},
 		"HoldOnBroken": {"a change freeze can be added to a policy with old mistakes", spec(allow("0 25 * * *", "")), spec(allow("0 25 * * *", ""), freeze), "", "This policy blocks all promotions: windows.allow[0]"},
 		"BrokenOnHold": {"a new mistake is refused even with a change freeze", spec(), spec(allow("0 25 * * *", ""), freeze), "windows.allow[0]", ""},

@@ -121,14 +121,14 @@ func (w *Webhook) checkWorkloads(ctx context.Context, r *request) error {
 			continue
 		}
 		if owner := object.GetLabels()[v1alpha2.ReleaseLabel]; owner != "" && owner != r.new.Name {
-			return refuse("Named", "You cannot add %s to Release %s, because its %s %s belongs to Release %s.\n"+
+			return deny("Named", "You cannot add %s to Release %s, because its %s %s belongs to Release %s.\n"+
 				"Give it another name.", workload.Name, r.new.Name, kind, name, owner)
 		}
 	}
 	return nil
 }
 
-// checkReference refuses an object of another Release. It warns about a missing one, and about runs that a CronJob will miss.
+// checkReference denies an object of another Release. It warns about a missing one, and about runs that a CronJob will miss.
 func (w *Webhook) checkReference(ctx context.Context, r *request, ref v1alpha2.WorkloadSpec) error {
 	object := blankSource(ref.Kind)
 	getErr := w.Live.Get(ctx, client.ObjectKey{Namespace: r.new.Namespace, Name: ref.Source}, object)
@@ -138,7 +138,7 @@ func (w *Webhook) checkReference(ctx context.Context, r *request, ref v1alpha2.W
 	namedBy, _ := releaseOf(ctx, w.Live, r.new.Namespace, ref.SourceRef())
 	isNamedByOther := namedBy != "" && namedBy != r.new.Name
 	if createdFor != "" || isNamedByOther {
-		return refuse("Named", "You cannot list %s %s in spec.workloads, because it belongs to Release %s.\n"+
+		return deny("Named", "You cannot list %s %s in spec.workloads, because it belongs to Release %s.\n"+
 			"Name another one, or remove it from that Release first.",
 			ref.Kind, ref.Source, cmp.Or(createdFor, namedBy))
 	}

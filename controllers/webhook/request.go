@@ -230,10 +230,10 @@ func (r *request) kubectlGetWide() string {
 	return fmt.Sprintf("kubectl get release %s -n %s -o wide", r.new.Name, r.new.Namespace)
 }
 
-// maxFirstLine is the longest first line of a refusal.
+// maxFirstLine is the longest first line of a denial.
 const maxFirstLine = 100
 
-// withExplanation appends an explanation to a refusal. The advice goes to its own line, and so does a long reason.
+// withExplanation appends an explanation to a denial. The advice goes to its own line, and so does a long reason.
 func withExplanation(refused string, why approval.Explanation) string {
 	if text := refused + ": " + why.Reason + "."; len(text) <= maxFirstLine {
 		refused = text

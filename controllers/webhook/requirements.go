@@ -18,16 +18,16 @@ import (
 	authorizationv1 "k8s.io/api/authorization/v1"
 )
 
-// Permitter reports what RBAC allows people. Package access implements it.
+// Permitter reports the RBAC permissions of users. Package access implements it.
 type Permitter interface {
 	Permits(ctx context.Context, who access.Person, namespace, rule string) (bool, error)
 	Unrestricted(ctx context.Context, who access.Person, namespace string) (bool, error)
 	May(ctx context.Context, who access.Person, what authorizationv1.ResourceAttributes) (bool, error)
 }
 
-// checkRequirements refuses a spec that the policies do not allow, regardless of approvals. It warns
-// about requirements that nobody can satisfy. The requirements do not apply to the self-test: the owner of a policy
-// must not be able to stop the promotions of others.
+// checkRequirements denies a spec that the policies do not allow, regardless of approvals. It warns about
+// requirements that cannot be satisfied. The requirements do not apply to the self-test: the owner of a policy must
+// not be able to stop the promotions of others.
 //
 //guard:i6
 func (w *Webhook) checkRequirements(ctx context.Context, r *request) error {
@@ -41,12 +41,12 @@ func (w *Webhook) checkRequirements(ctx context.Context, r *request) error {
 
 	if policy := approval.RequiresImageDigests(policies); policy != "" {
 		if problems := imageref.Unpinned(inlineSpec(r.new)); len(problems) > 0 {
-			return refuse("Image", "You cannot use image tags in Release %s, because policy %s requires digests:%s",
+			return deny("Image", "You cannot use image tags in Release %s, because policy %s requires digests:%s",
 				r.new.Name, policy, bulletList(problems))
 		}
 	}
 	if policy, problems := approval.LacksObservation(policies, r.new.Spec); len(problems) > 0 {
-		return refuse("Checks", "Policy %s requires more tests of Release %s:%s", policy, r.new.Name, bulletList(problems))
+		return deny("Checks", "Policy %s requires more tests of Release %s:%s", policy, r.new.Name, bulletList(problems))
 	}
 	if err := w.checkRequiredTemplates(ctx, r, policies); err != nil {
 		return err
@@ -67,7 +67,7 @@ func (w *Webhook) warnIfNobodyCanApprove(r *request, policies []approval.Policy)
 		return nil
 	}
 	if !approval.AcceptsVotes(policies) {
-		r.warn("Nobody can approve Release %s, because no ApprovalPolicy with rules covers namespace %s: ask the platform team for one",
+		r.warn("Release %s cannot be approved, because no ApprovalPolicy with rules covers namespace %s: ask the platform team for one",
 			r.new.Name, r.new.Namespace)
 		return nil
 	}
@@ -83,7 +83,7 @@ func (w *Webhook) warnIfNobodyCanApprove(r *request, policies []approval.Policy)
 		return err
 	}
 	for _, sentence := range approval.Unsatisfiable(policies, approval.Subject{Authors: authors, People: w.People}) {
-		r.warn("Nobody can approve Release %s as it is: %s", r.new.Name, sentence)
+		r.warn("Release %s cannot be approved as it is: %s", r.new.Name, sentence)
 	}
 	if freeze := approval.ChangeFreeze(policies); freeze.Reason != "" {
 		r.warn("%s", freeze)
@@ -91,7 +91,7 @@ func (w *Webhook) warnIfNobodyCanApprove(r *request, policies []approval.Policy)
 	return nil
 }
 
-// checkPodSecurity refuses Pods that violate the policies.
+// checkPodSecurity denies Pods that violate the policies.
 //
 //guard:i1
 func checkPodSecurity(r *request, policies []approval.Policy) error {
@@ -100,7 +100,7 @@ func checkPodSecurity(r *request, policies []approval.Policy) error {
 		return nil
 	}
 	if problems := speccheck.InsecurePods(inlineSpec(r.new), level); len(problems) > 0 {
-		return refuse("PodSecurity", "Policy %s does not allow the Pods of Release %s:%s", policy, r.new.Name, bulletList(problems))
+		return deny("PodSecurity", "Policy %s does not allow the Pods of Release %s:%s", policy, r.new.Name, bulletList(problems))
 	}
 	return nil
 }
@@ -112,7 +112,7 @@ const (
 	maxGroupsLength = 8192
 )
 
-// groupsFitInReceipt reports whether a receipt can contain all groups of a voter.
+// groupsFitInReceipt reports whether a signed receipt can contain all groups of an approver.
 //
 //guard:i6
 func groupsFitInReceipt(groups []string) bool {

@@ -42,7 +42,7 @@ func TestRequirementsOfPolicies(t *testing.T) {
 		"Claim": {reason: "a volume for a single Pod would block the next revision", change: func(r *v1alpha2.Release) {
 			r.Spec.Template.Spec.Volumes = []corev1.Volume{{Name: "data", VolumeSource: corev1.VolumeSource{PersistentVolumeClaim: &corev1.PersistentVolumeClaimVolumeSource{ClaimName: "data"}}}}
 		}, warns: "Both colors use PersistentVolumeClaim data at the same time"},
-		"HostPathWarned": {reason: "sec/85: a hostPath causes a warning if no policy requires a level", change: atHome, warns: "These insecure Pods start before people approve them"},
+		"HostPathWarned": {reason: "sec/85: a hostPath causes a warning if no policy requires a level", change: atHome, warns: "These insecure Pods start before approval"},
 		"Tag": {reason: "sec/10: an image tag is refused if a policy requires digests", policies: digests, change: image("shop:2"), refused: "Image",
 			says: []string{"You cannot use image tags in Release shop, because policy prod requires digests", `image is "shop:2"`}},
 		"NoObservation": {reason: "a policy can require an observation", change: image("shop:2"), refused: "Checks",
@@ -73,14 +73,14 @@ func TestRequirementsOfPolicies(t *testing.T) {
 			policies: policyWith(func(s *v1alpha2.ApprovalPolicySpec) {
 				s.Rules = []v1alpha2.ApprovalRule{{Name: "qa", RequiredApprovals: 1, Users: []string{qa}}}
 			})},
-		"Few": {reason: "too few approvers cause a warning", change: image("shop:2"), warns: "Nobody can approve Release shop as it is: prod/qa needs 1 more approval",
+		"Few": {reason: "too few approvers cause a warning", change: image("shop:2"), warns: "Release shop cannot be approved as it is: prod/qa needs 1 more approval",
 			policies: policyWith(func(s *v1alpha2.ApprovalPolicySpec) {
 				s.Rules = []v1alpha2.ApprovalRule{{Name: "qa", RequiredApprovals: 1, Users: []string{qa}}}
 			})},
 	})
 }
 
-// allowed has the rules that RBAC allows each user to approve under. A star means everything.
+// allowed has the rules that RBAC allows each user to approve under. A wildcard matches everything.
 type allowed map[string][]string
 
 func (a allowed) Permits(_ context.Context, who access.Person, _, rule string) (bool, error) {
@@ -90,7 +90,7 @@ func (a allowed) Permits(_ context.Context, who access.Person, _, rule string) (
 	return slices.Contains(a[who.User], rule) && len(who.Extra) > 0, nil
 }
 
-// May allows everybody to update everything but Services of other teams.
+// May allows every user to update everything but Services of other teams.
 func (a allowed) May(_ context.Context, _ access.Person, what authorizationv1.ResourceAttributes) (bool, error) {
 	return what.Name != "" && !strings.HasPrefix(what.Name, "foreign"), nil
 }
@@ -121,7 +121,7 @@ func TestRulesByRBAC(t *testing.T) {
 		"Groups":    {"the receipt cannot record that many groups", allowed{qa: {"prod.owner"}}, many, "Ineligible", "no rule names"},
 		"LongGroup": {"the receipt cannot record such a long group", allowed{qa: {"prod.owner"}}, []string{strings.Repeat("g", maxGroupsLength+1)}, "Ineligible", "no rule names"},
 		"sec/73 Everything": {"an administrator gets the command that creates the role", allowed{qa: {"*"}}, []string{"a"}, "Ineligible",
-			"bob@corp may do everything in namespace shop, which does not count as an approval role\nUse an account that has only this role: kubectl create rolebinding approvers -n shop"},
+			"bob@corp has every permission in namespace shop, which does not count as an approval role\nUse an account that has only this role: kubectl create rolebinding approvers -n shop"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			was := stored(t)

@@ -26,9 +26,9 @@ import (
 const RestartPath = "/mutate-apps-v1-restart"
 
 // RestartWebhook turns a change that only restarts Pods into a request to the operator, and leaves the template as it was.
-// It does that for people and trusted controllers, on any Deployment of a Release. It denies nothing.
-// The admission policy workloads-run-as-approved refuses other changes of a color. Other changes of a Deployment in
-// spec.workloads make a candidate.
+// It does that for human users and trusted controllers, on any Deployment of a Release. It denies nothing. The admission
+// policy workloads-run-as-approved denies other changes of a color. Other changes of a Deployment in spec.workloads make a
+// candidate.
 type RestartWebhook struct {
 	// Reader lists the ApprovalPolicies.
 	Reader client.Reader

@@ -46,7 +46,7 @@ func all(checks ...func(*testing.T, *v1alpha2.Release)) func(*testing.T, *v1alph
 	}
 }
 
-// Only the voter can write a comment on a vote.
+// Only the approver can write a comment on a vote.
 func TestComments(t *testing.T) {
 	mine := stored(t, voted(t, "bob", qa, candidate), set(comment+"bob", "CHG-481"))
 	say := func(text string) func(*v1alpha2.Release) { return set(comment+"bob", text) }

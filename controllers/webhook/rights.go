@@ -15,7 +15,7 @@ import (
 	"github.com/countersign/countersign/api/v1alpha2"
 )
 
-// checkRights refuses changes that RBAC does not allow the user, although the API server lets them
+// checkRights denies changes that RBAC does not allow the user, although the API server lets them
 // write the Release.
 //
 //guard:i18
@@ -29,15 +29,15 @@ func (w *Webhook) checkRights(ctx context.Context, r *request) error {
 	return w.checkNewlyNamedObjects(ctx, r)
 }
 
-// checkNewlyNamedObjects refuses a spec that newly names an object which the user may not update. The operator
-// takes ownership of the Services in a spec before anybody approves it, and then their owner can no
-// longer change them.
+// checkNewlyNamedObjects denies a spec that newly names an object which the user may not update. The operator
+// takes ownership of the Services in a spec before it is approved, and then their owner can no longer change
+// them.
 //
 //guard:i18
 func (w *Webhook) checkNewlyNamedObjects(ctx context.Context, r *request) error {
 	for _, name := range r.newServices() {
 		if r.new.Namespace == metav1.NamespaceDefault && name == "kubernetes" {
-			return refuse("Named", "You cannot use Service kubernetes in a Release, because Pods use it to reach the API server.\n"+
+			return deny("Named", "You cannot use Service kubernetes in a Release, because Pods use it to reach the API server.\n"+
 				"Name another Service.")
 		}
 		if err := w.checkUpdate(ctx, r, "", "services", name); err != nil {
@@ -88,7 +88,7 @@ func (w *Webhook) checkUpdate(ctx context.Context, r *request, group, resource, 
 	if err != nil || allowed {
 		return err
 	}
-	return refuse("Named", "You cannot use %s/%s in Release %s, because you may not update it.\n"+
+	return deny("Named", "You cannot use %s/%s in Release %s, because you may not update it.\n"+
 		"Use one of your own, or ask the platform team for the verb update on it in namespace %s.",
 		resource, name, r.new.Name, r.new.Namespace)
 }
@@ -121,9 +121,10 @@ func (w *Webhook) mayUpdate(ctx context.Context, r *request, what authorizationv
 	return false, nil
 }
 
-// checkOnlyVotesOrMayUpdate refuses other changes than votes and spec.paused by people who have only the verb
-// patch. That includes metadata.managedFields: with server-side apply, the next sync of another
-// manager would delete the fields that it no longer sends.
+// checkOnlyVotesOrMayUpdate denies changes other than votes and spec.paused by users who have only the verb
+// patch. That includes metadata.managedFields: with server-side apply, the next sync of another manager would
+// delete the fields that it no longer sends.
+// See https://kubernetes.io/docs/reference/using-api/server-side-apply/
 //
 //guard:i6
 func (w *Webhook) checkOnlyVotesOrMayUpdate(ctx context.Context, r *request) error {
@@ -143,10 +144,10 @@ func (w *Webhook) checkOnlyVotesOrMayUpdate(ctx context.Context, r *request) err
 		return err
 	}
 	if !r.specChanged && !isApply(r.req) { // Approvers often guess the annotation, and must not become authors for that.
-		return refuse("Role", "You can only approve, reject or pause Release %s, and this request does none of that.\n%s",
+		return deny("Role", "You can only approve, reject or pause Release %s, and this request does none of that.\n%s",
 			r.new.Name, r.explainVoteSyntax())
 	}
-	return refuse("Role", "You may only vote on Release %s and pause it, not change it.\n"+
+	return deny("Role", "You may only vote on Release %s and pause it, not change it.\n"+
 		"To change it, ask for: kubectl create rolebinding release-authors -n %s --clusterrole=countersign-release-author --user=%s",
 		r.new.Name, r.new.Namespace, r.user)
 }
@@ -196,8 +197,8 @@ func gainsProtectedFields(before, after map[fieldManager]*fieldpath.Set, except 
 	return more
 }
 
-// statusFields are left out, because nobody applies them. The API server rewrites their entry when an
-// upgrade changes the schema, and the next request may be a vote.
+// statusFields are left out, because no client applies them. The API server rewrites their entry when
+// an upgrade changes the schema, and the next request may be a vote.
 var statusFields = fieldpath.NewSet(fieldpath.MakePathOrDie("status"))
 
 func fieldsByManager(entries []metav1.ManagedFieldsEntry) (map[fieldManager]*fieldpath.Set, error) {

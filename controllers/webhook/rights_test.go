@@ -61,7 +61,7 @@ func TestNamedObjects(t *testing.T) {
 	t.Run("another Service in the same namespace", func(t *testing.T) {
 		rel := manifest()
 		rel.Namespace = metav1.NamespaceDefault
-		write{reason: "only Service kubernetes is special", warns: "Nobody can approve Release shop"}.judge(t, webhook(t, prod()), creating(t, person(dev), rel))
+		write{reason: "only Service kubernetes is special", warns: "Release shop cannot be approved"}.judge(t, webhook(t, prod()), creating(t, person(dev), rel))
 	})
 	t.Run("sec/146 a new Release that adopts", func(t *testing.T) {
 		rel := manifest()
@@ -75,7 +75,7 @@ func TestNamedObjects(t *testing.T) {
 	})
 }
 
-// votersOnly is an RBAC that allows nobody to update anything.
+// votersOnly is an RBAC that denies every update.
 type votersOnly struct{ allowed }
 
 func (votersOnly) May(context.Context, access.Person, authorizationv1.ResourceAttributes) (bool, error) {

@@ -23,8 +23,8 @@ import (
 // namespace with its label, and then a ConfigMap.
 const indexWait = time.Second
 
-// indexWaitLock allows only one request at a time to wait for a ReleaseIndex. The webhook reviews few requests at once, so
-// more waiting requests would block those of other namespaces.
+// indexWaitLock allows only one request at a time to wait for a ReleaseIndex. The webhook reviews few requests
+// concurrently, so more waiting requests would block those of other namespaces.
 var indexWaitLock sync.Mutex
 
 // IndexMetadata returns a ReleaseIndex for reading only its metadata.

@@ -30,8 +30,8 @@ import (
 // ServicePath is the URL path of the webhook for the Services of Releases.
 const ServicePath = "/mutate-v1-service"
 
-// ServiceWebhook lets people apply the manifest of a Service that the operator routes. It restores what the operator
-// wrote. It refuses nothing: the policies only-releases-route-traffic and no-foreign-endpoints check the result.
+// ServiceWebhook lets users apply the manifest of a Service that the operator routes. It restores what the operator
+// wrote. It denies nothing: the policies only-releases-route-traffic and no-foreign-endpoints check the result.
 //
 // It also signs who writes the ports of each Service in a governed namespace, because a Release can list that Service later.
 type ServiceWebhook struct {
@@ -69,7 +69,8 @@ func (w ServiceWebhook) Handle(ctx context.Context, req admission.Request) admis
 		response = response.WithWarnings(w.describeWaitingPorts(ctx, admitted.Service, release))
 	}
 	if fields := servicespec.FieldsThatChangeAtOnce(&stored, admitted.Service); len(fields) > 0 {
-		response = response.WithWarnings(fmt.Sprintf("Service %s gets its new %s at once, and a rollback of Release %s does not undo that",
+		response = response.WithWarnings(fmt.Sprintf("Service %s gets its new %s immediately, "+
+			"and a rollback of Release %s does not undo that",
 			req.Name, wording.Few(fields, 3), release))
 	}
 	return allowConfig(ctx, req, response, err)
@@ -148,8 +149,8 @@ func patchService(have, want *corev1.Service) (operations []jsonpatch.Operation)
 	return operations
 }
 
-// Somebody can delete a promoted Service, and create it again with a selector that could match any Pod. So
-// withholdSelector moves that selector into an annotation. The operator then routes the Service to the active revision.
+// A user can delete a promoted Service, and recreate it with a selector that could match any Pod. So withholdSelector
+// moves that selector into an annotation. The operator then routes the Service to the active revision.
 //
 //guard:i1
 func (w ServiceWebhook) withholdSelector(ctx context.Context, namespace string, svc *corev1.Service) (warnings []string, err error) {
@@ -195,9 +196,9 @@ func (w ServiceWebhook) signRoute(ctx context.Context, req admission.Request, st
 	return setReceipt(admitted.Annotations, receiptText, err)
 }
 
-// checkReplacement refuses a new Release that takes the place of a running Deployment with the same name. Helm and
-// GitOps tools delete that Deployment next, and nothing would serve until people approve. Without an answer from the
-// API server, it allows the Release.
+// checkReplacement denies a new Release that takes the place of a running Deployment with the same name. Helm and
+// GitOps tools delete that Deployment next, and nothing would serve until approval. If the API server does not
+// respond, it allows the Release.
 func (w *Webhook) checkReplacement(ctx context.Context, r *request) error {
 	hasInlineTemplate := r.new.Workloads()[0].Source == ""
 	if !r.isCreate() || !hasInlineTemplate || len(r.new.Spec.Services) == 0 || w.Live == nil {
@@ -217,6 +218,6 @@ func (w *Webhook) checkReplacement(ctx context.Context, r *request) error {
 	if err != nil || !selector.Matches(labels.Set(r.new.Spec.Template.Labels)) {
 		return nil
 	}
-	return refuse("Spec", "Release %s would replace Deployment %[1]s, and nothing would serve until people approve it.\n"+
+	return deny("Spec", "Release %s would replace Deployment %[1]s, and nothing would serve until it is approved.\n"+
 		"Keep the Deployment and the selector of its Service. Write workloads: [{name: %[1]s}] instead of spec.template.", r.new.Name)
 }

@@ -21,12 +21,12 @@ import (
 
 const (
 	// maxBytes and maxFields limit the size of a Release without its status. etcd stores 1.5 MiB,
-	// so there is always room for the status. The number of fields has a limit because an empty
-	// field has two bytes of JSON, but takes 800 bytes of memory.
+	// so the status always fits. The number of fields has a limit because an empty field has two
+	// bytes of JSON, but takes 800 bytes of memory.
 	maxBytes  = 256 << 10
 	maxFields = 8192
-	// votesBytes and votesFields are room for votes and requests, which nothing else can use. So
-	// people can always vote and roll back.
+	// votesBytes and votesFields are reserved for votes and requests. So users can always vote and
+	// roll back.
 	votesBytes  = 64 << 10
 	votesFields = 2048
 	// MaxReleases is how many Releases a namespace can have. The operator keeps all Releases in
@@ -80,7 +80,7 @@ func changesOnlyVotes(stored, sent outline) bool {
 	return restIsUnchanged && maps.Equal(withoutVotes(stored.Metadata.Annotations), withoutVotes(sent.Metadata.Annotations))
 }
 
-// checkSize refuses a Release that is too large before it is decoded. A Release that was too large
+// checkSize rejects a Release that is too large before it is decoded. A Release that was too large
 // before can become smaller.
 //
 //guard:i18
@@ -92,20 +92,20 @@ func checkSize(req admission.Request, stored, sent outline) error {
 		fields -= votesFields
 	}
 	if size > maxBytes && size > oldSize {
-		return refuse("TooLarge", "Release %s is too large: it has %d KiB without its status, and the limit is %d KiB.\n"+
-			"Move large values into ConfigMaps, and remove annotations that nobody needs.",
+		return deny("TooLarge", "Release %s is too large: it has %d KiB without its status, and the limit is %d KiB.\n"+
+			"Move large values into ConfigMaps, and remove unused annotations.",
 			req.Name, size>>10, maxBytes>>10)
 	}
 	if fields > maxFields && fields > oldFields {
-		return refuse("TooLarge", "Release %s is too large: it has %d fields without its status, and the limit is %d.\n"+
+		return deny("TooLarge", "Release %s is too large: it has %d fields without its status, and the limit is %d.\n"+
 			"Move long lists into ConfigMaps.",
 			req.Name, fields, maxFields)
 	}
 	return nil
 }
 
-// checkReleaseCount refuses to create a Release in a full namespace. Simultaneous requests can exceed the
-// limit by a few.
+// checkReleaseCount denies a new Release in a full namespace. Simultaneous requests can exceed the limit
+// by a few.
 //
 //guard:i18
 func (w *Webhook) checkReleaseCount(ctx context.Context, r *request) error {
@@ -119,8 +119,8 @@ func (w *Webhook) checkReleaseCount(ctx context.Context, r *request) error {
 		return fmt.Errorf("count the Releases of namespace %s: %w", r.new.Namespace, err)
 	}
 	if number := len(first.Items) + int(ptr.Deref(first.RemainingItemCount, 0)); number >= MaxReleases {
-		return refuse("TooMany", "You cannot create another Release, because namespace %s has %d, which is the limit.\n"+
-			"Delete the Releases that nobody needs, or use another namespace.", r.new.Namespace, number)
+		return deny("TooMany", "You cannot create another Release, because namespace %s has %d, which is the limit.\n"+
+			"Delete unused Releases, or use another namespace.", r.new.Namespace, number)
 	}
 	return nil
 }

@@ -32,8 +32,8 @@ func history(n int) func(*v1alpha2.Release) {
 	return func(rel *v1alpha2.Release) { rel.Status.History = make([]v1alpha2.HistoryEntry, n) }
 }
 
-// The webhook refuses a Release that is too large before decoding it. There is always room for
-// votes and the status.
+// The webhook rejects a Release that is too large before decoding it. Votes and the status always
+// fit.
 func TestSize(t *testing.T) {
 	full := func(changes ...func(*v1alpha2.Release)) *v1alpha2.Release {
 		rel := stored(t, changes...)

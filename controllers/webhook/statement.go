@@ -23,7 +23,7 @@ type statementKind struct {
 	verb string
 	// syntax is the value of the annotation, with placeholders.
 	syntax string
-	// admit refuses a statement that the user cannot make. Otherwise it adds the user's groups and permissions.
+	// admit denies a statement that the user cannot make. Otherwise it adds the user's groups and permissions.
 	admit func(context.Context, *request, *receipt.Statement) error
 }
 
@@ -47,7 +47,7 @@ func (w *Webhook) signStatement(ctx context.Context, r *request) error {
 	var slots []string
 	for _, k := range w.statementKinds() {
 		if r.isCreate() && len(r.changedSlots(k.Prefix))+len(r.changedSlots(k.ReceiptPrefix)) > 0 {
-			return refuse("AtCreation", "You cannot create a Release with %ss.\n"+
+			return deny("AtCreation", "You cannot create a Release with %ss.\n"+
 				"Remove the annotations %s* and %s* from the manifest.", k.Noun, k.Prefix, k.ReceiptPrefix)
 		}
 		own := w.keepStatements(r, k)
@@ -68,7 +68,7 @@ func (w *Webhook) signStatement(ctx context.Context, r *request) error {
 		}
 		return nil
 	case len(slots) > 1:
-		return refuse("OneVote", "You can send only one vote, break-glass or review in a request, not %d (%s).\n"+
+		return deny("OneVote", "You can send only one vote, break-glass or review in a request, not %d (%s).\n"+
 			"Run a separate kubectl annotate for each.",
 			len(slots), strings.Join(slots, ", "))
 	case r.removesAnnotation(changedKind.Prefix + slots[0]):
@@ -81,8 +81,8 @@ func (w *Webhook) signStatement(ctx context.Context, r *request) error {
 // the user makes or withdraws one.
 //
 // Only the owner can withdraw a statement, and not together with a change of the spec. Otherwise a GitOps
-// sync would withdraw votes, because they are not in Git. Anybody can remove a statement without a
-// receipt, because it never counts.
+// sync would withdraw votes, because they are not in Git. Any user can remove a statement without a
+// signature, because it never counts.
 //
 // For example, alice and bob have voted, and a request by alice removes both votes. keepStatements restores the vote of
 // bob, and returns the slot of alice. If the request also changes the spec, it restores both votes, and returns no slot.
@@ -108,15 +108,15 @@ func (r *request) explainWhoCanWithdraw(key, owner string) string {
 	command := r.kubectlAnnotate(key + "-")
 	switch owner {
 	case unknownOwner:
-		return "its receipt names no user, so nobody can withdraw it, and it does not count"
+		return "its signature names no user, so it cannot be withdrawn, and it does not count"
 	case r.user:
 		return "you cannot withdraw it and change the spec in one request: " + command
 	}
 	return fmt.Sprintf("only %s can withdraw it: %s", owner, command)
 }
 
-// keepReceipts restores receipts that the request removes, and refuses those that it adds or
-// changes. The webhook itself writes the receipts of the slots in own.
+// keepReceipts restores signatures that the request removes, and denies those that it adds or
+// changes. The webhook itself writes the signatures of the keys in own.
 //
 //guard:i6
 func (w *Webhook) keepReceipts(r *request, k statementKind, own []string) error {
@@ -126,9 +126,9 @@ func (w *Webhook) keepReceipts(r *request, k statementKind, own []string) error 
 		case slices.Contains(own, slot) || w.operatorRemovesObsolete(r, k.Kind, slot):
 		case r.removesAnnotation(key):
 			r.restoreAnnotation(key)
-			r.warnOfKept("Receipt %s was kept, because only Countersign may change it", key)
+			r.warnOfKept("Signature %s was kept, because only Countersign may change it", key)
 		default:
-			return refuse("Receipt", "You cannot write %s: only Countersign may.\n"+
+			return deny("Receipt", "You cannot write %s: only Countersign may.\n"+
 				"To %s, run: %s", key, k.verb, r.kubectlStatement(k))
 		}
 	}
@@ -167,7 +167,7 @@ func (w *Webhook) withdrawStatement(ctx context.Context, r *request, k statement
 //guard:i6
 func (w *Webhook) makeStatement(ctx context.Context, r *request, k statementKind, slot string) error {
 	if r.specChanged {
-		return refuse("WithChange", "You cannot %s and change the spec in one request.\n"+
+		return deny("WithChange", "You cannot %s and change the spec in one request.\n"+
 			"Apply the change first, then wait for the new candidate: %s", k.verb, r.kubectlGetWide())
 	}
 	if err := r.checkPerson(k.verb); err != nil {
@@ -187,7 +187,7 @@ func (w *Webhook) makeStatement(ctx context.Context, r *request, k statementKind
 		if k.Prefix != receipt.Vote.Prefix { // its value has more parts than the digest
 			advice = "Run: " + r.kubectlStatement(k)
 		}
-		return refuse("Malformed", "%s\n%s", withExplanation("Your "+k.Noun+" is not valid", why), advice)
+		return deny("Malformed", "%s\n%s", withExplanation("Your "+k.Noun+" is not valid", why), advice)
 	}
 
 	if err := k.admit(ctx, r, &s); err != nil {
@@ -196,25 +196,25 @@ func (w *Webhook) makeStatement(ctx context.Context, r *request, k statementKind
 	return w.addReceipt(ctx, r, k, s)
 }
 
-// checkSlot refuses a statement in another user's slot, a second one by the same user, and more than
-// a Release can have.
+// checkSlot denies a statement under another user's annotation key, a second one by the same user,
+// and more than a Release can have.
 //
 //guard:i6
 func (r *request) checkSlot(k statementKind, s receipt.Statement) error {
 	if owner := r.slotOwner(k.Kind, s.Slot); owner != "" && owner != r.user {
-		return refuse("Slot", "The %s %q belongs to %s.\n"+
+		return deny("Slot", "The %s %q belongs to %s.\n"+
 			"Use your own name in the annotation: %s", k.Noun, s.Slot, owner, r.kubectlStatement(k))
 	}
 	others := slices.DeleteFunc(receipt.Slots(r.old.Annotations, k.ReceiptPrefix), func(slot string) bool { return slot == s.Slot })
 	for _, other := range others {
 		otherSubject := k.SlotPerSubject && approval.IsObsoleteReceipt(r.old.Annotations[k.ReceiptPrefix+other], s.Summary())
 		if r.slotOwner(k.Kind, other) == r.user && !otherSubject {
-			return refuse("SecondSlot", "You already have the %s %q, and each person has only one.\n"+
+			return deny("SecondSlot", "You already have the %s %q, and each person has only one.\n"+
 				"To change it, run: %s", k.Noun, other, r.kubectlAnnotate(k.Prefix+other+"="+k.syntax))
 		}
 	}
 	if len(others) >= k.MaxSlots {
-		return refuse("TooManySlots", "You cannot %s: Release %s has %d %ss, which is the limit.\n"+
+		return deny("TooManySlots", "You cannot %s: Release %s has %d %ss, which is the limit.\n"+
 			"Ask one of their owners to withdraw. Details: %s",
 			k.verb, r.new.Name, k.MaxSlots, k.Noun, r.kubectlDescribe())
 	}
@@ -267,17 +267,17 @@ func (r *request) kubectlStatement(k statementKind) string {
 	return r.kubectlAnnotate(k.Prefix + "$USER=" + k.syntax)
 }
 
-// checkDigest refuses a statement on another digest than the candidate's. It does not name the right
+// checkDigest denies a statement on another digest than the candidate's. It does not name the right
 // one, because the user has not seen that revision.
 //
 //guard:i6
 func (r *request) checkDigest(verb, named, current string) error {
 	switch {
 	case current == "":
-		return refuse("NoCandidate", "You cannot %s Release %s yet, because its current spec has no digest.\n"+
+		return deny("NoCandidate", "You cannot %s Release %s yet, because its current spec has no digest.\n"+
 			"Wait until it has one: %s", verb, r.new.Name, r.kubectlGetWide())
 	case named != current:
-		return refuse("Digest", "You named %s, which is not the current candidate.\n"+
+		return deny("Digest", "You named %s, which is not the current candidate.\n"+
 			"Review the current candidate first: %s", wording.ShortDigest(named), r.kubectlDescribe())
 	}
 	return nil

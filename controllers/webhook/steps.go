@@ -35,8 +35,9 @@ const holdTimeout = 3 * time.Second
 
 // HandleJob signs who creates a Job of an application, and holds it if a jobRef names it. See package hook.
 //
-// It also holds such a Job whose Pods a policy refuses. The tool would wait for that Job until it gives up, and the Release that names
-// the hook may be later in the same apply.
+// It also holds such a Job whose Pods a policy denies. The deployment tool would wait for that Job until it times out, and the Release
+// that names the hook may be later in the same apply.
+// See https://helm.sh/docs/topics/charts_hooks/
 //
 //guard:i20
 func (w *Webhook) HandleJob(ctx context.Context, req admission.Request) admission.Response {
@@ -76,8 +77,8 @@ func (w *Webhook) HandleJob(ctx context.Context, req admission.Request) admissio
 		}
 	case problem != "" && hook.TimeOf(job) == hook.NoHook: // handleUnmanagedWorkload says if it cannot run
 	case policy != "" && problem != "":
-		return admission.Denied(fmt.Sprintf("You cannot run hook %s, because ApprovalPolicy %s refuses its Pods, "+
-			"and no step can run it.\n%s.", job.Name, policy, problem))
+		return admission.Denied(fmt.Sprintf("You cannot run hook %s, because ApprovalPolicy %s denies its Pods, "+
+			"and no jobRef can run it.\n%s.", job.Name, policy, problem))
 	case policy != "":
 		hook.Hold(held)
 		warnings = append(warnings, fmt.Sprintf("Job %s does not run now, because ApprovalPolicy %s denies its Pods. "+
@@ -97,14 +98,15 @@ func (w *Webhook) HandleJob(ctx context.Context, req admission.Request) admissio
 	return allowConfig(ctx, req, admission.Patched("", patch...).WithWarnings(warnings...), err)
 }
 
-// handleHookOfOtherEvent keeps a tool from waiting for a hook whose Pods a policy refuses. A rollback or an uninstall goes on without
-// the hook. A test must not pass without running, so the webhook refuses it.
+// handleHookOfOtherEvent keeps Helm or Argo CD from waiting for a hook whose Pods a policy denies. A rollback or an uninstall goes on
+// without the hook. A test must not pass without running, so the webhook denies it.
+// See https://helm.sh/docs/topics/charts_hooks/
 func (w *Webhook) handleHookOfOtherEvent(ctx context.Context, job *batchv1.Job) admission.Response {
 	policy := w.findRefusingPolicy(ctx, job)
 	if policy == "" {
 		return admission.Allowed("")
 	}
-	message := fmt.Sprintf("Hook %s does not run, because ApprovalPolicy %s refuses its Pods. "+
+	message := fmt.Sprintf("Hook %s does not run, because ApprovalPolicy %s denies its Pods. "+
 		"If you need it, ask the platform team for an exception in spec.unmanagedWorkloads", job.Name, policy)
 	if hook.IsTest(job) {
 		return admission.Denied(message + ".")
@@ -158,7 +160,8 @@ func (r *request) newHookRefs() (refs []*v1alpha2.HookRef) {
 	return refs
 }
 
-// checkHooks refuses a new step if its Job exists and cannot be a step. HandleJob and the status find the other such Jobs.
+// checkHooks denies a new pre-promotion Job if its hook exists and is not usable as one. HandleJob and the status find the
+// other such Jobs.
 func (w *Webhook) checkHooks(ctx context.Context, r *request) error {
 	if w.Live == nil {
 		return nil
@@ -171,7 +174,7 @@ func (w *Webhook) checkHooks(ctx context.Context, r *request) error {
 			continue
 		}
 		if problem := w.findHookProblem(ctx, job); problem != "" {
-			return refuse("Spec", "You cannot use this Job as a step of Release %s.\n%s.", r.new.Name, problem)
+			return deny("Spec", "You cannot use this Job in a jobRef of Release %s.\n%s.", r.new.Name, problem)
 		}
 		if hook.TimeOf(job) == hook.AfterUpgrade && !r.new.Spec.UseOfHook(job.Name).IsCheck {
 			r.warn("%s", hook.RunsEarlier(job.Name))
@@ -180,14 +183,15 @@ func (w *Webhook) checkHooks(ctx context.Context, r *request) error {
 	return nil
 }
 
-// checkStepContainers refuses a command that could run in several containers. Naming the container is right for each version of the
-// Deployment, so it makes no difference whether the tool changes that Deployment later. A rollback to an earlier spec always works.
+// checkStepContainers rejects a command that could run in several containers. Naming the container is right for each version of the
+// Deployment, so it makes no difference whether the deployment tool changes that Deployment later. A rollback to an earlier spec
+// always works.
 func (w *Webhook) checkStepContainers(ctx context.Context, r *request) error {
 	needsDefault := func(step v1alpha2.PrePromotionJob) bool { return step.IsCommand() && step.Container == "" }
 	if !r.revisionChanged || !slices.ContainsFunc(r.new.Spec.PrePromotionJobs, needsDefault) {
 		return nil
 	}
-	specHash, _ := digest.SpecHash(r.new.Spec) // checkSpec refuses what has no hash
+	specHash, _ := digest.SpecHash(r.new.Spec) // checkSpec denies what has no hash
 	hasSpec := func(promoted *v1alpha2.RevisionStatus) bool { return promoted.SpecHash == specHash }
 	if r.old != nil && slices.ContainsFunc(r.old.Status.PromotedRevisions(), hasSpec) {
 		return nil
@@ -201,13 +205,13 @@ func (w *Webhook) checkStepContainers(ctx context.Context, r *request) error {
 		return !slices.ContainsFunc(r.new.Spec.PrePromotionJobs, runsStep)
 	})
 	if problems := stepjob.Ambiguous(w.specWithSources(ctx, r, deployments)); len(problems) > 0 {
-		return refuse("Spec", "The spec of Release %s is not valid:%s", r.new.Name, bulletList(problems))
+		return deny("Spec", "The spec of Release %s is not valid:%s", r.new.Name, bulletList(problems))
 	}
 	return nil
 }
 
 // ambiguousStepWarnings is for a Deployment that gains a container. The same apply may name the container in the Release next, so the
-// webhook cannot refuse the Deployment.
+// webhook cannot reject the Deployment.
 func ambiguousStepWarnings(rel *v1alpha2.Release, sent client.Object) (warnings []string) {
 	var objects resolved.Objects
 	objects.AddSource(sent)

@@ -51,7 +51,7 @@ func TestASlowAPIServerStartsNoPod(t *testing.T) {
 	})
 }
 
-// serverWithoutLists has a Deployment from Helm, and refuses each list at once.
+// serverWithoutLists has a Deployment from Helm, and fails each list immediately.
 type serverWithoutLists struct{}
 
 func (serverWithoutLists) Get(_ context.Context, _ client.ObjectKey, object client.Object, _ ...client.GetOption) error {

@@ -43,9 +43,9 @@ func defaultReplicas(r *request) []jsonpatch.Operation {
 	return []jsonpatch.Operation{jsonpatch.NewOperation("add", "/spec/replicas", 1)}
 }
 
-// checkTemplate refuses a template that no Deployment or Job can have. Only the API server knows all the rules, so
-// the webhook sends it a dry run of each changed one. Without a clear answer, it allows the template, and the status
-// shows any problem later.
+// checkTemplate rejects a template that no Deployment or Job can have. Only the API server knows all the rules, so
+// the webhook sends it a dry run of each changed one. If the result is inconclusive, it allows the template, and the
+// status shows any problem later.
 func (w *Webhook) checkTemplate(ctx context.Context, r *request) error {
 	if w.DryRun == nil || r.user == w.OperatorUser || !r.revisionChanged {
 		return nil
@@ -67,7 +67,7 @@ func (w *Webhook) checkTemplate(ctx context.Context, r *request) error {
 	if len(problems) == 0 {
 		return nil
 	}
-	return refuse("Spec", "The spec of Release %s is not valid:%s", r.new.Name, bulletList(problems[:min(len(problems), 8)]))
+	return deny("Spec", "The spec of Release %s is not valid:%s", r.new.Name, bulletList(problems[:min(len(problems), 8)]))
 }
 
 // problemsInDryRun returns what the API server finds wrong with the tested fields, with their paths in the Release.

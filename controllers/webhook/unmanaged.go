@@ -78,7 +78,7 @@ func replacesPods(req admission.Request, sent *anyWorkload) bool {
 	return !equality.Semantic.DeepEqual(stored.Spec.Template, sent.Spec.Template)
 }
 
-// releaseOfRun returns the Release whose CronJob somebody runs by hand, or an empty string.
+// releaseOfRun returns the Release whose CronJob a user triggers manually, or an empty string.
 func (w *Webhook) releaseOfRun(ctx context.Context, namespace string, job *anyWorkload) (release string) {
 	if owner := metav1.GetControllerOfNoCopy(&job.Metadata); owner != nil && owner.Kind == "CronJob" {
 		ctx, cancel := forOptionalReads(ctx, apiServerTimeout)
@@ -89,8 +89,8 @@ func (w *Webhook) releaseOfRun(ctx context.Context, namespace string, job *anyWo
 	return release
 }
 
-// handleUnmanagedWorkload warns about a workload that belongs to no Release. It cannot refuse a Deployment or CronJob, because Helm
-// creates these before their Release. It refuses only a change that would end running Pods without a replacement.
+// handleUnmanagedWorkload warns about a workload that belongs to no Release. It cannot deny a Deployment or CronJob, because Helm
+// creates these before their Release. It denies only a change that would terminate running Pods without a replacement.
 func (w *Webhook) handleUnmanagedWorkload(ctx context.Context, req admission.Request) admission.Response {
 	allowed := admission.Allowed("")
 	if len(req.Object.Raw) > maxWorkloadBytes {
@@ -129,7 +129,7 @@ func (w *Webhook) handleUnmanagedWorkload(ctx context.Context, req admission.Req
 	release := w.releaseOfRun(ctx, req.Namespace, &workload)
 	if verdict.Refused() && replacesPods(req, &workload) {
 		return admission.Denied(fmt.Sprintf("You cannot change the Pods of %s: "+
-			"Kubernetes would end the running ones, and the ApprovalPolicies refuse the new ones.\n"+
+			"Kubernetes would terminate the running ones, and the ApprovalPolicies deny the new ones.\n"+
 			"First ask the platform team for an exception in spec.unmanagedWorkloads that allows the new Pods.", kindAndName(req)))
 	}
 	if verdict.Refused() && req.Operation == admissionv1.Update && w.Now().Before(rules.AdoptionUntil) {

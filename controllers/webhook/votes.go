@@ -17,7 +17,7 @@ import (
 	"github.com/countersign/countersign/internal/text/wording"
 )
 
-// admitVote refuses a vote on another candidate, or by a user who cannot vote on it.
+// admitVote denies a vote on another candidate, or by a user who cannot vote on it.
 //
 //guard:i6
 func (w *Webhook) admitVote(ctx context.Context, r *request, s *receipt.Statement) error {
@@ -71,8 +71,8 @@ func (r *request) guessesApproval() bool {
 	return false
 }
 
-// warnOfUncountedVote answers a voter who repeats a vote that no longer counts. The request changes nothing
-// then, so kubectl reports success. Helm sends such a request too, when it upgrades only the other objects of a chart.
+// warnOfUncountedVote warns an approver who repeats a vote that no longer counts. The request changes nothing then, so
+// kubectl reports success. Helm sends such a request too, when it upgrades only the other objects of a chart.
 func (r *request) warnOfUncountedVote() {
 	if fieldManagerOf(r.req) != "kubectl-annotate" {
 		return
@@ -98,15 +98,15 @@ func (r *request) warnOfUncountedVote() {
 	}
 }
 
-// checkEligible refuses a vote that can never count. Examples are an approval by an author, and a
-// rejection without a veto by somebody who has not approved. If the vote could count but does not
-// count now, it only warns. Package approval makes these decisions, and the operator asks it again
+// checkEligible denies a vote that can never count. Examples are an approval by an author, and a
+// rejection without a veto by a user who has not approved. If the vote could count but does not
+// count now, it only warns. Package approval makes these decisions, and the operator calls it again
 // before the promotion.
 //
 //guard:i6
 func (w *Webhook) checkEligible(ctx context.Context, r *request, policies []approval.Policy, vote approval.Vote) error {
 	if !approval.AcceptsVotes(policies) {
-		return refuse("NoPolicy", "You cannot vote, because no ApprovalPolicy with rules covers namespace %s.\n"+
+		return deny("NoPolicy", "You cannot vote, because no ApprovalPolicy with rules covers namespace %s.\n"+
 			"Ask the platform team for one. Existing policies: kubectl get approvalpolicies", r.new.Namespace)
 	}
 	subject, doubt := w.approvalSubject(r)
@@ -118,22 +118,22 @@ func (w *Webhook) checkEligible(ctx context.Context, r *request, policies []appr
 		_, hasVoted := r.oldAnnotation(v1alpha2.VotePrefix + vote.Slot)
 		if !mayReject && !hasVoted {
 			refused := withExplanation("You cannot reject Release "+r.new.Name, why)
-			return refuse("Ineligible", "%s\nDetails: %s", refused, r.kubectlDescribe())
+			return deny("Ineligible", "%s\nDetails: %s", refused, r.kubectlDescribe())
 		}
 	} else if ok, why := approval.Eligibility(policies, subject, vote.User, vote.Groups, vote.Permitted...); !ok {
-		if err := w.refuseWildcardRole(ctx, r, policies, subject, vote); err != nil {
+		if err := w.denyWildcardRole(ctx, r, policies, subject, vote); err != nil {
 			return err
 		}
-		return r.refuseApproval(why, doubt, approval.Evaluate(policies, subject, others, w.Now()), subject)
+		return r.denyApproval(why, doubt, approval.Evaluate(policies, subject, others, w.Now()), subject)
 	}
 
 	r.warnOfVerdict(vote, approval.Evaluate(policies, subject, append(others, vote), w.Now()))
 	return nil
 }
 
-// A cluster administrator may use every verb, and so expects to be able to approve. But a wildcard role
-// does not count as an approval role. refuseWildcardRole says that, if an approval role is all that the voter lacks.
-func (w *Webhook) refuseWildcardRole(
+// A cluster administrator may use every verb, and so expects to be able to approve. But a wildcard role does not
+// count as an approval role. denyWildcardRole says that, if an approval role is all that the approver lacks.
+func (w *Webhook) denyWildcardRole(
 	ctx context.Context, r *request, policies []approval.Policy, subject approval.Subject, vote approval.Vote,
 ) error {
 	if w.Access == nil || !approval.LacksRole(policies, subject, vote.User, vote.Groups) {
@@ -142,7 +142,7 @@ func (w *Webhook) refuseWildcardRole(
 	unrestricted, err := w.Access.Unrestricted(ctx, r.rbacUser(), r.new.Namespace)
 	if unrestricted {
 		why := approval.ExplainWildcardRole(r.user, r.new.Namespace)
-		return refuse("Ineligible", "%s", withExplanation("You cannot approve Release "+r.new.Name, why))
+		return deny("Ineligible", "%s", withExplanation("You cannot approve Release "+r.new.Name, why))
 	}
 	return err
 }
@@ -172,11 +172,11 @@ func withDoubt(why approval.Explanation, doubt string) approval.Explanation {
 	return why
 }
 
-// refuseApproval says why the user cannot approve, and which approvals are missing.
-func (r *request) refuseApproval(why approval.Explanation, doubt string, verdict approval.Verdict, subject approval.Subject) error {
+// denyApproval says why the user cannot approve, and which approvals are missing.
+func (r *request) denyApproval(why approval.Explanation, doubt string, verdict approval.Verdict, subject approval.Subject) error {
 	refused := withExplanation("You cannot approve Release "+r.new.Name, withDoubt(why, doubt))
 	if doubt != "" {
-		return refuse("AuthorsUnknown", "%s", refused)
+		return deny("AuthorsUnknown", "%s", refused)
 	}
 	if slices.Contains(subject.Authors, r.user) && verdict.Outcome != approval.Blocked {
 		refused = r.explainAuthorship("approve it")
@@ -184,7 +184,7 @@ func (r *request) refuseApproval(why approval.Explanation, doubt string, verdict
 	if needs := verdict.Needs(); len(needs) > 0 {
 		refused += "\nStill needed:" + bulletList(needs)
 	}
-	return refuse("Ineligible", "%s\nDetails: %s", refused, r.kubectlDescribe())
+	return deny("Ineligible", "%s\nDetails: %s", refused, r.kubectlDescribe())
 }
 
 // explainAuthorship says what an author cannot do.

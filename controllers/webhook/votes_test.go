@@ -20,7 +20,7 @@ const (
 	diff        = "kubectl describe release shop -n shop"
 )
 
-// The voter is the user whom the API server authenticated. They can vote only on the current
+// The approver is the user whom the API server authenticated. They can vote only on the current
 // candidate.
 func TestCastVotes(t *testing.T) {
 	cases(t, map[string]write{
@@ -28,7 +28,7 @@ func TestCastVotes(t *testing.T) {
 			want: map[string]string{vote + "bob": candidate, voteReceipt + "bob": "v1 " + qa + " " + candidate + " ", "team": "="}, check: counts("bob=" + qa + " approve")},
 		"Reject": {reason: "a rejection is signed for the user", by: person(carol), change: set(vote+"c", reject), check: counts("c=" + carol + " reject")},
 		"Again": {reason: "voters can change their vote", was: stored(t, voted(t, "bob", qa, candidate)), change: set(vote+"bob", reject),
-			warns: "it does not block the candidate, because its voter has no veto", check: counts("bob=" + qa + " reject")},
+			warns: "it does not block the candidate, because the user has no veto", check: counts("bob=" + qa + " reject")},
 		"Expired": {reason: "somebody who repeats an expired vote learns that nothing changed", change: func(*v1alpha2.Release) {},
 			was: stored(t, voted(t, "bob", qa, candidate), func(rel *v1alpha2.Release) {
 				rel.Status.Votes = []v1alpha2.VoteStatus{{Slot: "bob", Why: "it has expired"}}
@@ -129,14 +129,14 @@ func TestSlots(t *testing.T) {
 		"Second": {reason: "each user has only one slot", was: stored(t, voted(t, "bobby", qa, "withdrawn")), change: cast, refused: "SecondSlot",
 			says: []string{`You already have the vote "bobby"`, "kubectl annotate release shop -n shop --overwrite approvals.countersign.dev/bobby=DIGEST"}},
 		"Unowned": {reason: "a vote without a receipt does not reserve the slot", was: stored(t, set(vote+"bob", another)), change: cast, check: counts("bob=" + qa + " approve")},
-		"Last":    {reason: "the last free slot can be used", was: crowd(31), change: cast, warns: "it is in reserve", want: map[string]string{voteReceipt + "bob": "v1 " + qa}},
+		"Last":    {reason: "the last free slot can be used", was: crowd(31), change: cast, warns: "it is recorded, but each rule that accepts this approver was already satisfied", want: map[string]string{voteReceipt + "bob": "v1 " + qa}},
 		"TooMany": {reason: "sec/29: all 32 slots are taken", was: crowd(32), change: cast, refused: "TooManySlots", says: []string{"has 32 votes, which is the limit"}},
-		"OwnOfMany": {reason: "users with a slot can vote again", by: person("u7", "oidc:qa"), was: crowd(32), change: set(vote+"s7", reject), warns: "it does not block the candidate, because its voter has no veto",
+		"OwnOfMany": {reason: "users with a slot can vote again", by: person("u7", "oidc:qa"), was: crowd(32), change: set(vote+"s7", reject), warns: "it does not block the candidate, because the user has no veto",
 			want: map[string]string{voteReceipt + "s7": "v1 u7 " + reject}},
 	})
 }
 
-// Only the voter can withdraw a vote, and not together with other changes.
+// Only the approver can withdraw a vote, and not together with other changes.
 func TestWithdrawals(t *testing.T) {
 	mine := stored(t, voted(t, "bob", qa, candidate))
 	unowned := stored(t, set(vote+"x", candidate))

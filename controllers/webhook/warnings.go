@@ -26,8 +26,9 @@ import (
 
 // inlineSpec resolves the spec of a Release without reading other objects. It is empty for nil.
 //
-// The webhook refuses a Release only for this content. A tool can write the Release before its Deployments, so the
-// objects in spec.workloads may be about to change. Their content causes only warnings, and the operator checks it later.
+// The webhook denies a Release only for this content. A deployment tool can write the Release before its Deployments, so
+// the objects in spec.workloads may be about to change. Their content causes only warnings, and the operator checks it
+// later.
 func inlineSpec(rel *v1alpha2.Release) resolved.Spec {
 	if rel == nil {
 		return resolved.Spec{}
@@ -83,7 +84,7 @@ func (w *DeploymentWebhook) warnOfSource(
 		var objects resolved.Objects
 		objects.AddSource(source)
 		spec := resolved.From(rel, objects)
-		// The Jobs of steps and checks had their warnings when somebody wrote the Release.
+		// Pre-promotion Jobs and check Jobs had their warnings when the Release was written.
 		spec.Written.PrePromotionJobs = nil
 		spec.Checks = nil
 		return spec
@@ -114,7 +115,7 @@ func templateWarnings(old, rel *v1alpha2.Release, before, spec resolved.Spec, po
 }
 
 // podSecurityWarnings names the Pods that violate the level of a policy. If no policy requires a level, it names the
-// privileged Pods that start before anybody approves them.
+// privileged Pods that start before approval.
 func podSecurityWarnings(rel *v1alpha2.Release, spec resolved.Spec, policies []approval.Policy) (warnings []string) {
 	if level, policy := approval.RequiresPodSecurity(policies); level != "" {
 		for _, problem := range speccheck.InsecurePods(spec, level) {
@@ -132,7 +133,7 @@ func podSecurityWarnings(rel *v1alpha2.Release, spec resolved.Spec, policies []a
 	startsEarly := resolved.Spec{Workloads: blueGreen, Checks: spec.Checks}
 	for _, problem := range speccheck.InsecurePods(startsEarly, "baseline") {
 		warnings = append(warnings, fmt.Sprintf(
-			"These insecure Pods start before people approve them, unless namespace %s enforces a Pod Security level: %s",
+			"These insecure Pods start before approval, unless namespace %s enforces a Pod Security level: %s",
 			rel.Namespace, problem))
 	}
 	return warnings
@@ -171,7 +172,7 @@ func (w *Webhook) checkStrategy(ctx context.Context, r *request) error {
 		}
 		isReturning := deployment.Annotations[v1alpha2.PausedByAnnotation] == r.new.Name
 		if deployment.Spec.Strategy.Type == appsv1.RecreateDeploymentStrategyType && !isReturning {
-			return refuse("Spec", "You cannot use Deployment %s for blue/green, because its strategy Recreate says that two versions "+
+			return deny("Spec", "You cannot use Deployment %s for blue/green, because its strategy Recreate says that two versions "+
 				"must not run at the same time.\n%s.", workload.Source, findings.RecreateAdvice)
 		}
 	}

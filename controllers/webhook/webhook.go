@@ -1,18 +1,18 @@
 // Copyright The Countersign Authors.
 // SPDX-License-Identifier: Apache-2.0
 
-// Package webhook has the admission webhooks for Releases, for ApprovalPolicies and for the objects that
-// Releases use. A stored object does not show who wrote it. Only admission sees the user of a request, so the
-// webhook signs who voted and who changed something. For example, when somebody runs
+// Package webhook implements the admission webhooks for Releases, for ApprovalPolicies and for the objects
+// that Releases use. A stored object does not show who wrote it. Only admission sees the user of a request,
+// so the webhook signs who approved, rejected or changed something. For example, when a user runs
 //
 //	kubectl annotate release shop approvals.countersign.dev/alice="sha256:..."
 //
-// the webhook checks whether this user can approve the candidate. If so, it adds a signed receipt to the
-// Release. If not, it refuses the request and says what to do instead. Start with Webhook.stepsFor, which lists
-// the steps for a write to a Release.
+// the webhook checks whether this user can approve the candidate. If so, it adds a signature to the Release. If
+// not, it denies the request and says what to do instead. Start with Webhook.stepsFor, which lists the steps
+// for a write to a Release.
 //
-// No decision of the webhook depends on an earlier request, and it does not decide on promotions. The operator verifies the receipts
-// and counts the votes again before it promotes a candidate.
+// No decision of the webhook depends on an earlier request, and it does not decide on promotions. The operator verifies the
+// signatures and counts the votes again before it promotes a candidate.
 //
 // The ValidatingAdmissionPolicies in config/policy repeat the rules that must hold without the webhook, so an
 // attacker would have to bypass both. The webhook can read ApprovalPolicies, so it gives the better messages.
@@ -20,6 +20,7 @@
 // The webhook also changes a few objects that a chart owns. For example, it suspends a CronJob in
 // spec.workloads. If the operator wrote that field, the next server-side apply of the chart would report a
 // conflict.
+// See https://kubernetes.io/docs/reference/using-api/server-side-apply/
 package webhook
 
 import (
@@ -32,6 +33,7 @@ import (
 	"time"
 
 	admissionv1 "k8s.io/api/admission/v1"
+	"k8s.io/apimachinery/pkg/api/equality"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/log"
@@ -43,12 +45,13 @@ import (
 	"github.com/countersign/countersign/internal/approval/identity"
 	"github.com/countersign/countersign/internal/approval/receipt"
 	"github.com/countersign/countersign/internal/server/access"
+	"github.com/countersign/countersign/internal/server/scope"
 )
 
 // Path is the URL path of the webhook for Releases.
 const Path = "/mutate-countersign-dev-v1alpha2-release"
 
-// Webhook reviews writes to Releases and signs votes.
+// Webhook reviews writes to Releases and signs approvals and rejections.
 type Webhook struct {
 	// Reader reads the ApprovalPolicies and CheckTemplates.
 	Reader client.Reader
@@ -62,7 +65,7 @@ type Webhook struct {
 	Signer *receipt.Signer
 	// Verifier verifies receipts, including those that older keys signed.
 	Verifier *receipt.Verifier
-	// Logins are the proofs that a person signed in. Without any, nobody can vote.
+	// Logins are the accepted proofs of personal authentication. Without any, no user can approve or reject.
 	Logins identity.Logins
 	// People says which users are people.
 	People identity.Rule
@@ -74,8 +77,10 @@ type Webhook struct {
 	Lease client.ObjectKey
 	// OperatorUser is the username of the operator, which can neither change the spec nor vote.
 	OperatorUser string
-	// WebURL is the address of the web pages. Optional.
+	// WebURL is the base URL of the web UI. Optional.
 	WebURL string
+	// Scope has the watched namespaces. Defaults to all.
+	Scope scope.Scope
 	// ConfigKey returns the key for hashes of Secrets.
 	ConfigKey func(context.Context) ([]byte, error)
 	// Access asks what RBAC allows a user. If it is nil, RBAC allows nothing. SetupWithManager sets a default.
@@ -144,19 +149,19 @@ func (w *Webhook) Handle(ctx context.Context, req admission.Request) admission.R
 	response, reason := w.reviewRelease(ctx, req)
 	countDecision(releaseHandler, req, response, reason)
 	if !response.Allowed {
-		logRefusal(ctx, req, reason)
+		logDenial(ctx, req, reason)
 	}
 	return response
 }
 
-// logRefusal logs a refusal with the previous status of the Release.
-func logRefusal(ctx context.Context, req admission.Request, reason string) {
+// logDenial logs a denial with the previous status of the Release.
+func logDenial(ctx context.Context, req admission.Request, reason string) {
 	var stored struct {
 		Status v1alpha2.ReleaseStatus `json:"status"`
 	}
 	_ = json.Unmarshal(req.OldObject.Raw, &stored) // a request that creates the Release has no old object
 	rel := v1alpha2.Release{ObjectMeta: metav1.ObjectMeta{Namespace: req.Namespace, Name: req.Name}, Status: stored.Status}
-	log.FromContext(ctx).WithValues(rel.LogValues()...).Info("Refused a write", "user", req.UserInfo.Username, "reason", reason)
+	log.FromContext(ctx).WithValues(rel.LogValues()...).Info("Denied a write", "user", req.UserInfo.Username, "reason", reason)
 }
 
 // reviewRelease returns the response to a request, and a reason for the log and the metrics.
@@ -172,10 +177,13 @@ func (w *Webhook) reviewRelease(ctx context.Context, req admission.Request) (adm
 	}
 	r.logins = w.Logins
 	r.people = w.People
-	if r.isSelfTest(v1alpha2.ProbeUser) { // only the admission policies may refuse its requests
+	if r.isSelfTest(v1alpha2.ProbeUser) { // only the admission policies may deny its requests
 		return admission.Allowed(""), "Probe"
 	}
 
+	if err := w.checkScope(r); err != nil {
+		return responseForError(err, http.StatusForbidden, "Error")
+	}
 	steps, err := w.stepsFor(ctx, r)
 	if err != nil {
 		return admission.Errored(http.StatusInternalServerError, err), "Error"
@@ -196,7 +204,16 @@ func (w *Webhook) reviewRelease(ctx context.Context, req admission.Request) (adm
 	return admission.Patched("", operations...).WithWarnings(r.warnings...), ""
 }
 
-// A reviewStep can refuse a request, add warnings to it, and change request.annotations.
+// checkScope denies new Releases and new specs in a namespace in which nothing would act on them. Metadata can still change, so that
+// the operator and the garbage collector can remove their finalizers.
+func (w *Webhook) checkScope(r *request) error {
+	if w.Scope.Has(r.new.Namespace) || (!r.isCreate() && equality.Semantic.DeepEqual(r.old.Spec, r.new.Spec)) {
+		return nil
+	}
+	return deny("NamespaceNotWatched", "You cannot apply Release %s, because %s.", r.new.Name, w.Scope.Explain(r.new.Namespace))
+}
+
+// A reviewStep can deny a request, add warnings to it, and change request.annotations.
 type reviewStep func(context.Context, *request) error
 
 // stepsFor lists the steps that review a write to a Release, in their order.
@@ -273,23 +290,23 @@ func policiesOf(ctx context.Context, cache client.Reader, namespace string) ([]a
 	return approval.Applicable(list.Items, namespace), nil
 }
 
-// refusal is an error with a message for the user.
-type refusal struct {
+// denial is an error that denies a request with a message for the user.
+type denial struct {
 	// reason is a single word for the log and the metrics.
 	reason  string
 	message string
 }
 
-func (r *refusal) Error() string { return r.message }
+func (r *denial) Error() string { return r.message }
 
-func refuse(reason, format string, args ...any) error {
-	return &refusal{reason: reason, message: fmt.Sprintf(format, args...)}
+func deny(reason, format string, args ...any) error {
+	return &denial{reason: reason, message: fmt.Sprintf(format, args...)}
 }
 
-// responseForError answers a request that has failed, and returns the reason for the log and the metrics. A refusal has a reason of
-// its own, so code and reason apply only to other errors.
+// responseForError responds to a failed request, and returns the reason for the log and the metrics. A denial has a reason of its
+// own, so code and reason apply only to other errors.
 func responseForError(err error, code int32, reason string) (admission.Response, string) {
-	if refused, ok := errors.AsType[*refusal](err); ok {
+	if refused, ok := errors.AsType[*denial](err); ok {
 		return admission.Denied(refused.message), refused.reason
 	}
 	return admission.Errored(code, err), reason

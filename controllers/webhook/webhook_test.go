@@ -130,7 +130,7 @@ func TestMalformedRequests(t *testing.T) {
 	}
 }
 
-// Without a key, the webhook refuses requests that need a receipt.
+// Without a key, the webhook denies requests that need a signature.
 func TestNoSigningKey(t *testing.T) {
 	w := webhook(t, prod())
 	w.Signer = receipt.NewSigner(nil)
@@ -139,8 +139,8 @@ func TestNoSigningKey(t *testing.T) {
 	}
 }
 
-// Receipts are small, regardless of the request. The API server itself refuses annotations that are
-// too large.
+// Signatures are small, regardless of the request. The API server itself rejects annotations that
+// are too large.
 func TestReceiptsAreSmall(t *testing.T) {
 	groups := []string{"oidc:qa"}
 	for range 2000 {

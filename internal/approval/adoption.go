@@ -24,7 +24,7 @@ func AdoptionUntil(policy *v1alpha2.ApprovalPolicy, namespace string) time.Time 
 	return time.Time{}
 }
 
-// EndOfGracePeriod returns until when all policies that refuse unknown authors make an exception in spec.adoptions. It is zero if
+// EndOfGracePeriod returns until when all policies that deny unknown authors make an exception in spec.adoptions. It is zero if
 // one of them makes no exception, or if there is no such policy.
 //
 //guard:i6
@@ -55,8 +55,8 @@ func AdoptionProblems(policy *v1alpha2.ApprovalPolicy, now time.Time) (problems 
 	return problems
 }
 
-// isExcusedBy reports whether a policy accepts the unknown author of an adopted application. That never covers what a program
-// writes now, a ConfigMap or Secret that is not copied, or the unknown author of a commit.
+// isExcusedBy reports whether a policy accepts the unknown author of an adopted application. That never covers what
+// automation writes now, a ConfigMap or Secret that has no snapshot, or the unknown author of a commit.
 //
 //guard:i6
 func (s Subject) isExcusedBy(policy Policy) bool {

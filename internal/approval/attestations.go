@@ -85,7 +85,7 @@ type contributorIndex struct {
 	// byPerson has the authors that a policy lists in spec.people, by the ID of the person.
 	byPerson map[string]v1alpha2.Contributor
 	// unlistedAccount is the first author that no policy lists in spec.people. This account could belong to any
-	// voter who is not listed either.
+	// approver who is not listed either.
 	unlistedAccount string
 }
 
@@ -203,8 +203,8 @@ func (s Subject) describeUnknownContributor() string {
 	return ""
 }
 
-// describeUnattestedImage describes an image that lacks its attestation, if a program has applied the candidate. An attestation of the
-// manifests names who changed the tag, but that can be a bot, which takes any image in the registry.
+// describeUnattestedImage describes an image that lacks its attestation, if automation has applied the candidate. An attestation of
+// the manifests names who changed the tag, but that can be a bot, which takes any image in the registry.
 //
 //guard:i6
 func (s Subject) describeUnattestedImage() string {
@@ -221,7 +221,7 @@ func (s Subject) describeUnattestedImage() string {
 
 // describeUncutAttestation describes an attestation that does not list the commit of the active revision, or returns
 // an empty string. Such an attestation can lack earlier authors, so each policy requires one more approval. But no
-// policy refuses the candidate, because the first release under a policy always has such an attestation.
+// policy denies the candidate, because the first release under a policy always has such an attestation.
 //
 //guard:i6
 func (s Subject) describeUncutAttestation() string {
@@ -243,8 +243,8 @@ func (s Subject) describeMissingAttestation(policies []Policy) string {
 	case len(s.Provenance) == 0:
 		return "the operator has not read the attestations yet"
 	case len(s.Contributors) > MaxContributors:
-		return "the attestations name more authors than the status can hold; " +
-			"apply the active revision, then release fewer changes at once"
+		return "the attestations name more authors than the status can hold; apply the active revision, then release fewer changes at a " +
+			"time"
 	}
 	for _, p := range s.Provenance {
 		if p.Problem != "" && !p.VotesSuffice {

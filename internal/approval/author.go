@@ -11,11 +11,11 @@ import (
 	"github.com/countersign/countersign/internal/approval/identity"
 )
 
-// describeUnknownAuthor describes the first change without a known human author, such as a change by a program.
-// It returns an empty string if every author is known.
+// describeUnknownAuthor describes the first change without a known human author, such as a change by a
+// pipeline. It returns an empty string if every author is known.
 //
-// If the manifests are attested, the attestation names the people behind a program. A change that the attestation
-// does not explain is then in UnknownAuthors.
+// If the manifests are attested, the attestation names the people behind the pipeline. A change that the
+// attestation does not explain is then in UnknownAuthors.
 //
 //guard:i6
 func (s Subject) describeUnknownAuthor() string {
@@ -37,7 +37,7 @@ func ManifestsAttested(all []v1alpha2.Provenance) bool {
 	return slices.ContainsFunc(all, func(p v1alpha2.Provenance) bool { return p.Subject == v1alpha2.ManifestsSubject && p.Commit != "" })
 }
 
-// explainRefusal returns the message for a policy that refuses an unknown author. An attestation of the manifests
+// explainRefusal returns the message for a policy that denies an unknown author. An attestation of the manifests
 // could name that author, so the message also says why there is no such attestation.
 func (s Subject) explainRefusal(refusal Explanation) string {
 	var cause v1alpha2.UnknownAuthorCause // The advice is for the cause that the message names.
@@ -67,9 +67,9 @@ func (s Subject) explainRefusal(refusal Explanation) string {
 	return refusal.String()
 }
 
-// requireExtraApproval handles changes by an unknown author. Any voter could be that author, so
-// each policy gets one more seat, which the people of all its rules can fill. A policy that accepts
-// code reviews also gets that seat for an unlisted commit author.
+// requireExtraApproval handles changes by an unknown author. Any approver could be that author, so each
+// policy requires one more approval, which an approver of any of its rules can give. A policy that accepts
+// code reviews also requires that approval for an unlisted commit author.
 //
 //guard:i6
 func (e *electorate) requireExtraApproval(reviews *v1alpha2.CodeReviews) {
@@ -83,7 +83,7 @@ func (e *electorate) requireExtraApproval(reviews *v1alpha2.CodeReviews) {
 			policyIndex: i,
 			seats:       1,
 			rule:        Rule{Name: RuleUnknownAuthor},
-			problem:     "nobody can satisfy any rule of the policy",
+			problem:     "no user can satisfy any rule of the policy",
 		}
 		for _, group := range e.seatGroups {
 			if group.policyIndex == i && group.problem == "" {
@@ -97,8 +97,8 @@ func (e *electorate) requireExtraApproval(reviews *v1alpha2.CodeReviews) {
 	}
 }
 
-// ChangedByProgram returns an unknown author if only the cluster's rule shows that an author is
-// a program. Approvers cannot read that rule, so the status has to say it.
+// ChangedByProgram returns an unknown author if only the cluster's rule shows that an author is automation.
+// Approvers cannot read that rule, so the status has to say it.
 func ChangedByProgram(rule identity.Rule, authors []string) *v1alpha2.UnknownAuthor {
 	for _, author := range authors {
 		if !rule.IsPerson(author) && (identity.Rule{}).IsPerson(author) {
@@ -115,8 +115,8 @@ func DescribeUnknownAuthor(s Subject) string {
 	return cmp.Or(DescribeRefusableAuthor(s), s.describeUnknownAuthor(), s.describeUncutAttestation())
 }
 
-// DescribeRefusableAuthor describes an unknown author that a policy can refuse. It is empty if there is none. No policy refuses an
-// attestation that only lacks the commit of the active revision. Nor does it refuse a change that a person has applied again, or the
+// DescribeRefusableAuthor describes an unknown author that a policy can deny. It is empty if there is none. No policy denies an
+// attestation that only lacks the commit of the active revision. Nor does it deny a change that a person has applied again, or the
 // earlier removal of a Service, because that change could then never be released.
 //
 //guard:i6

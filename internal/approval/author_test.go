@@ -44,7 +44,7 @@ func TestUnknownAuthors(t *testing.T) {
 		"sec/51 with the same people": {reason: "a person with a seat of one policy is not the extra approver of another", policies: []approval.Policy{qa, again}, subject: of(), votes: people[:2],
 			because: v1alpha2.ReasonAwaitingApproval, filled: "2/4", seats: []string{"a/qa=quinn", "c/qa=alice"}, missing: []string{"a/unknownAuthorPolicy:1", "c/unknownAuthorPolicy:1"}},
 		"sec/51 refused": {reason: "a policy can refuse unknown authors", policies: []approval.Policy{qa, refusing}, subject: of(), votes: people,
-			outcome: approval.Blocked, because: v1alpha2.ReasonAuthorsUnknown, message: "policy d refuses unknown authors; a person has to apply the change"},
+			outcome: approval.Blocked, because: v1alpha2.ReasonAuthorsUnknown, message: "policy d denies unknown authors; a person has to apply the change"},
 		"Expired": {reason: "an approval for the extra seat expires as under the rule that its voter matches", policies: []approval.Policy{ops, with(again, validFor(10*time.Hour))}, subject: of(),
 			votes:   []approval.Vote{people[2], aged(11*time.Hour, yes("alice", "qa")), people[1]},
 			because: v1alpha2.ReasonAwaitingApproval, seats: []string{"b/ops=olga", "c/qa=quinn"}},
@@ -52,7 +52,7 @@ func TestUnknownAuthors(t *testing.T) {
 	silent := approval.Policy{Name: "company", Windows: nightly(), RefuseUnknownAuthor: true}
 	cases(t, map[string]evaluation{
 		"sec/163 refused by a policy without rules": {reason: "each policy can refuse unknown authors", policies: []approval.Policy{qa, silent}, subject: of(), votes: people,
-			outcome: approval.Blocked, because: v1alpha2.ReasonAuthorsUnknown, message: "policy company refuses unknown authors"},
+			outcome: approval.Blocked, because: v1alpha2.ReasonAuthorsUnknown, message: "policy company denies unknown authors"},
 	})
 	if ok, why := approval.Eligibility([]approval.Policy{refusing}, of(), "alice", []string{"qa"}); ok || !strings.Contains(why.String(), "a person has to apply the change") {
 		t.Errorf("alice is eligible: %v (%s)", ok, why)
@@ -97,7 +97,7 @@ func TestDefaultsOfAPolicyWithoutRules(t *testing.T) {
 
 func TestUnknownAuthorsByDefault(t *testing.T) {
 	if approval.FromSpec("p", v1alpha2.ApprovalPolicySpec{}).RefuseUnknownAuthor {
-		t.Error("a policy without unknownAuthorPolicy refuses unknown authors")
+		t.Error("a policy without unknownAuthorPolicy denies unknown authors")
 	}
 }
 

@@ -22,7 +22,7 @@ import (
 // request.
 const BreakGlassLifetime = time.Hour
 
-// ReviewLimit is how many break-glass promotions can wait for a review. Further ones are refused.
+// ReviewLimit is how many break-glass promotions can wait for a review. Further ones are rejected.
 const ReviewLimit = 4
 
 const (
@@ -158,7 +158,7 @@ func MayBreakGlass(policies []Policy, subject Subject, user string, groups []str
 	return true, Explanation{}
 }
 
-// whyNoBreakGlass says why the policy refuses break-glass to a user with these groups. It is empty if the policy does not.
+// whyNoBreakGlass says why the policy denies break-glass to a user with these groups. It is empty if the policy does not.
 //
 //guard:i6
 func (p Policy) whyNoBreakGlass(groups []string) Explanation {
@@ -203,7 +203,7 @@ func BreakGlassInvalid(policies []Policy, subject Subject, g BreakGlassRequest, 
 		return fmt.Sprintf("it is for %s, and the candidate is %s; review the candidate and write it again",
 			describeDigest(g.Digest), describeDigest(subject.Digest))
 	case g.User == "" || g.Ticket == "" || g.Reason == "":
-		return "its receipt names no user, ticket or reason; write it again"
+		return "its signature names no user, ticket or reason; write it again"
 	}
 	if ok, why := MayBreakGlass(policies, subject, g.User, g.Groups); !ok {
 		return why.String()
@@ -411,8 +411,8 @@ func MayReview(
 	return true, Explanation{}
 }
 
-// WhyNobodyCanReview says that no person is left to review a use of break-glass, and what to do. It is empty if somebody may be
-// left. The members of a group are not known here, so only rules that list their users can run out of people.
+// WhyNobodyCanReview says that no person is left to review a use of break-glass, and what to do. It is empty if an eligible
+// user may remain. The members of a group are not known here, so only rules that list their users can run out of people.
 func WhyNobodyCanReview(policies []Policy, subject Subject, by []string) Explanation {
 	e := newElectorate(policies, subject)
 	var users []string
@@ -432,7 +432,7 @@ func WhyNobodyCanReview(policies []Policy, subject Subject, by []string) Explana
 		}
 	}
 	return Explanation{
-		Reason: "nobody can review this break-glass, because each approver is an author or uses it",
+		Reason: "no user can review this break-glass, because each approver is an author or uses it",
 		Advice: "the next release waits for that review, so ask the owners of policy " + e.policies[0].Name + " to add a person to a rule",
 	}
 }

@@ -151,7 +151,7 @@ func TestMayReview(t *testing.T) {
 		"Program":          {user: "system:node:x", groups: []string{"qa"}, says: "is not a person"},
 		"Nobody":           {groups: []string{"qa"}, says: "has no name"},
 		"NoPolicy":         {user: "quinn", groups: []string{"qa"}, policies: []approval.Policy{}, says: "no ApprovalPolicy"},
-		"BrokenRule":       {user: "quinn", groups: []string{"qa"}, policies: []approval.Policy{policy("a", group("qa", 0, "qa"))}, says: "nobody can satisfy any rule"},
+		"BrokenRule":       {user: "quinn", groups: []string{"qa"}, policies: []approval.Policy{policy("a", group("qa", 0, "qa"))}, says: "no user can satisfy any rule"},
 		"NoRules":          {user: "quinn", policies: []approval.Policy{{Name: "staging", WithoutApproval: true}}},
 		"OnlyRestrictions": {user: "quinn", policies: []approval.Policy{policy("a")}, says: "no ApprovalPolicy"},
 		"NoRulesSame":      {user: "erin", policies: []approval.Policy{{Name: "staging", WithoutApproval: true}}, says: "erin used break-glass"},

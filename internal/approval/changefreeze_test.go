@@ -20,7 +20,7 @@ func TestChangeFreezeBlocksOnlyPromotions(t *testing.T) {
 			because: v1alpha2.ReasonChangeFreeze, filled: "1/1", seats: []string{"prod/qa=bob"}, message: "policy prod has a change freeze: INC-1"},
 		"OfAnother": {reason: "a policy with only a change freeze blocks promotions, too", policies: []approval.Policy{qa, with(policy("stop"), frozen)}, votes: []approval.Vote{yes("bob")},
 			because: v1alpha2.ReasonChangeFreeze, filled: "1/1", seats: []string{"prod/qa=bob"}, message: "kubectl delete approvalpolicy stop"},
-		"Open": {reason: "the message also says which approvals are missing", policies: []approval.Policy{with(qa, frozen)}, because: v1alpha2.ReasonChangeFreeze, message: "people can vote meanwhile"},
+		"Open": {reason: "the message also says which approvals are missing", policies: []approval.Policy{with(qa, frozen)}, because: v1alpha2.ReasonChangeFreeze, message: "approvers can vote meanwhile"},
 		"HoldAlone": {reason: "a policy without rules approves nothing", policies: []approval.Policy{with(policy("stop"), frozen)}, votes: []approval.Vote{yes("bob")},
 			outcome: approval.Blocked, because: v1alpha2.ReasonNoPolicy},
 	})
@@ -30,7 +30,7 @@ func TestChangeFreezeBlocksOnlyPromotions(t *testing.T) {
 func TestChangeFreezeAfterAllVotes(t *testing.T) {
 	frozen := with(policy("prod", users("qa", 1, "bob")), func(p *approval.Policy) { p.ChangeFreeze = "INC-1" })
 	got := approval.Evaluate([]approval.Policy{frozen}, approval.Subject{Digest: candidate, Authors: []string{"dev"}, AuthorsKnown: true}, []approval.Vote{yes("bob")}, noon())
-	if strings.Contains(got.Message, "people can vote") {
+	if strings.Contains(got.Message, "approvers can vote") {
 		t.Error(got.Message)
 	}
 }

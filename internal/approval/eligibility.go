@@ -9,9 +9,9 @@ import (
 	"github.com/countersign/countersign/internal/approval/identity"
 )
 
-// Eligibility reports whether a user could fill a seat for the subject, regardless of other votes.
-// permitted are the IDs of the rules that RBAC allows the user to approve under.
-// Evaluate applies the same conditions.
+// Eligibility reports whether a user could give a required approval for the subject, regardless of other
+// votes. permitted are the IDs of the rules that RBAC allows the user to approve under. Evaluate applies the
+// same conditions.
 //
 // The subject needs no digest yet. The answer is about approvals only, because users who cannot
 // approve may still reject. MayReject is about rejections.
@@ -39,7 +39,7 @@ func Eligibility(policies []Policy, subject Subject, user string, groups []strin
 	return true, Explanation{}
 }
 
-// LacksRole reports whether the user could fill a seat if RBAC allowed them to approve.
+// LacksRole reports whether the user could give a required approval if RBAC allowed them to approve.
 func LacksRole(policies []Policy, subject Subject, user string, groups []string) bool {
 	ok, _ := Eligibility(policies, subject, user, groups, RulesByRBAC(policies)...)
 	return ok
@@ -124,7 +124,7 @@ func ValidVotes(policies []Policy, subject Subject, votes []Vote) (valid []Valid
 	return valid
 }
 
-// rulesOf returns the rules of the policies that accept a voter.
+// rulesOf returns the rules of the policies that accept an approver.
 func (e *electorate) rulesOf(v Vote) (rules []string) {
 	for _, group := range e.seatGroups {
 		isEligible := group.acceptsVoter(v.User, v.Groups, v.Permitted) || e.mayVeto(group, v.User, v.Groups, v.Permitted)

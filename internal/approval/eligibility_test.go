@@ -30,7 +30,7 @@ func TestEligibility(t *testing.T) {
 		"Author":         {"authors cannot approve", []approval.Policy{prod}, known, "dev", nil, "dev changed this release, so they cannot approve it; ask another person"},
 		"AuthorAccount":  {"authors cannot approve with another account", []approval.Policy{prod}, known, "dev2", []string{"oidc:qa"}, "dev2 is the same person as dev"},
 		"NotNamed":       {"other users cannot approve, and the message names the rules", []approval.Policy{prod}, known, "eve", []string{"oidc:dev"}, "no rule names eve or one of their groups; ask an approver of one of these rules: prod/qa, prod/sec"},
-		"Broken":         {"nobody can satisfy a broken rule", []approval.Policy{policy("prod", users("qa", 0, "bob"))}, known, "bob", nil, "nobody can satisfy any rule"},
+		"Broken":         {"nobody can satisfy a broken rule", []approval.Policy{policy("prod", users("qa", 0, "bob"))}, known, "bob", nil, "no user can satisfy any rule"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			ok, explanation := approval.Eligibility(tc.policies, tc.subject, tc.user, tc.groups)

@@ -23,8 +23,8 @@ type ballot struct {
 	castCount int
 	// reviewsByChange has the indexes in votes of the code reviews, for each change.
 	reviewsByChange [][]int
-	// matchesRule says whether the voter matches the rule, by vote and seat group. It is false for all
-	// voters if nobody can satisfy the rule.
+	// matchesRule says whether the approver matches the rule, by vote and seatGroup. It is false for all
+	// approvers if the rule is unsatisfiable.
 	matchesRule [][]bool
 	// approvals has the indexes in votes of the approvals that count unless they have expired, the earliest first.
 	approvals []int
@@ -39,18 +39,18 @@ type ballot struct {
 //
 //   - At least one policy has rules or needs no approval, and the digest and the
 //     authors are known.
-//   - Each seat of each policy is filled by a different person. A maximum
-//     matching over all policies assigns the seats.
-//   - If an author is unknown, each policy has one more seat. A policy that
+//   - Each required approval of each policy comes from a different person. A maximum
+//     matching over all policies assigns the approvers.
+//   - If an author is unknown, each policy needs one more approval. A policy that
 //     accepts code reviews also has it for each change by an unlisted author.
-//   - Each approver is a person, not a program. They match the rule, and no
+//   - Each approver is a person, not automation. They match the rule, and no
 //     account of theirs is an author or rejects the candidate.
 //   - Each approval has a valid receipt for this digest and has not expired.
 //     Clocks may differ by one minute. While the windows are closed, an approval
 //     counts only if it lasts until they open.
 //   - Instead of votes, a rule can have code reviews of each change (CountReviews).
-//   - No author and no voter with a veto rejects this digest. A rejection never
-//     expires, but the voter can withdraw it.
+//   - No author and no approver with a veto rejects this digest. A rejection never
+//     expires, but the user can withdraw it.
 //   - Each image and manifest has the attestations that the policies require.
 //   - No policy has a change freeze, and the windows of all policies are open.
 //   - Each precondition has said yes, and that answer has not expired.
@@ -81,7 +81,7 @@ func Evaluate(policies []Policy, subject Subject, votes []Vote, now time.Time) V
 		Vetoes:    b.vetoingUsers(),
 	}
 	verdict.Filled, verdict.Total = seating.countSeats()
-	// whyNotReady has checked that a policy allows promotions. If no policy has seats, that policy needs no approval.
+	// whyNotReady has checked that a policy allows promotions. If no policy requires approvals, that policy needs no approval.
 	needsNoApproval := len(b.policies) == 0
 	hasEnoughApprovals := seating.isComplete() || needsNoApproval
 	verdict.QuorumMet = hasEnoughApprovals && len(verdict.Vetoes) == 0
@@ -113,7 +113,7 @@ func (b *ballot) setOutcome(v *Verdict, policies []Policy, now time.Time) {
 		v.Reason = v.Delays[0].Reason
 		v.Message = v.Delays[0].Message
 		if v.Reason == v1alpha2.ReasonChangeFreeze && !v.QuorumMet {
-			v.Message += "; people can vote meanwhile: " + missingMessage(v.Missing)
+			v.Message += "; approvers can vote meanwhile: " + missingMessage(v.Missing)
 		}
 	default:
 		v.Outcome = Approved
@@ -156,7 +156,7 @@ func (b *ballot) listDelays(v *Verdict, policies []Policy, unmet []string) (dela
 		delays = append(delays, Delay{v1alpha2.ReasonOutsideWindow, closed.String()})
 	}
 	if len(unmet) > 0 {
-		message := "no further vote is needed, but a policy requires a yes from " + strings.Join(unmet, ", ")
+		message := "no further approval is needed, but a policy requires a yes from " + strings.Join(unmet, ", ")
 		delays = append(delays, Delay{v1alpha2.ReasonPreconditionNotMet, message})
 	}
 	return delays
@@ -240,7 +240,7 @@ func (b *ballot) unjudgedVerdict(outcome Outcome, reason, message string) Verdic
 	return Verdict{Outcome: outcome, Reason: reason, Votes: b.votes, Message: message}
 }
 
-// refusedVerdict returns the verdict if a policy refuses an unknown author. No approval counts then. But break-glass is still
+// refusedVerdict returns the verdict if a policy denies an unknown author. No approval counts then. But break-glass is still
 // possible, so a veto and a change freeze have their effect.
 //
 //guard:i6
@@ -297,7 +297,7 @@ func (b *ballot) classifyVotes() {
 	slices.SortStableFunc(b.approvals, func(x, y int) int { return b.votes[x].At.Compare(b.votes[y].At) })
 }
 
-// matchingSeatGroups returns for each seat group whether the voter matches its rule.
+// matchingSeatGroups returns for each seatGroup whether the approver matches its rule.
 //
 //guard:i6
 func (e *electorate) matchingSeatGroups(user string, groups, permitted []string) []bool {
@@ -308,7 +308,7 @@ func (e *electorate) matchingSeatGroups(user string, groups, permitted []string)
 	return matches
 }
 
-// applyRejection remembers that the voter rejects the candidate, and decides whether the rejection is a veto.
+// applyRejection remembers that the user rejects the candidate, and decides whether the rejection is a veto.
 //
 //guard:i6
 func (b *ballot) applyRejection(vote int) {

@@ -23,7 +23,7 @@ type Exclusion struct {
 	Why string `json:"why"`
 }
 
-// Exclusions returns the people who cannot approve a candidate, because they are its authors. It leaves out programs.
+// Exclusions returns the people who cannot approve a candidate, because they are its authors. It leaves out automation.
 func Exclusions(people identity.Rule, c *v1alpha2.CandidateStatus) (all []Exclusion) {
 	for _, author := range c.Authors {
 		if !people.IsPerson(author) {

@@ -47,12 +47,12 @@ var (
 )
 
 const (
-	messageNoDigest   = "the candidate has no digest yet; people can vote as soon as it has one"
-	messageAuthorVeto = "it blocks the candidate, because its voter changed this release; " +
-		"it counts until the voter withdraws it or the release changes"
-	messageRuleVeto   = "it blocks the candidate; it counts until the voter withdraws it or the release changes"
-	messageNoVeto     = "it does not block the candidate, because its voter has no veto; ask a person who has one"
-	messageInReserve  = "it is in reserve, because other people have given each approval that its voter could give"
+	messageNoDigest   = "the candidate has no digest yet; approvers can vote as soon as it has one"
+	messageAuthorVeto = "it blocks the candidate, because the user changed this release; it counts until the user withdraws it or the " +
+		"release changes"
+	messageRuleVeto   = "it blocks the candidate; it counts until the user withdraws it or the release changes"
+	messageNoVeto     = "it does not block the candidate, because the user has no veto; ask a person who has one"
+	messageInReserve  = "it is recorded, but each rule that accepts this approver was already satisfied"
 	messageFromFuture = "its time is in the future; fix the clocks of the control plane, then withdraw it and cast it again"
 )
 
@@ -60,9 +60,10 @@ const (
 // count as a permission to approve.
 func ExplainWildcardRole(user, namespace string) Explanation {
 	return Explanation{
-		Reason:  fmt.Sprintf("%s may do everything in namespace %s, which does not count as an approval role", user, namespace),
-		Advice:  "use an account that has only this role",
-		Command: fmt.Sprintf("kubectl create rolebinding approvers -n %s --clusterrole=countersign-release-approver --user=ACCOUNT", namespace),
+		Reason: fmt.Sprintf("%s has every permission in namespace %s, which does not count as an approval role", user, namespace),
+		Advice: "use an account that has only this role",
+		Command: fmt.Sprintf("kubectl create rolebinding approvers -n %s --clusterrole=countersign-release-approver --user=ACCOUNT",
+			namespace),
 	}
 }
 
@@ -98,7 +99,7 @@ func (b *ballot) whyIneligible(vote int) string {
 		return ""
 	}
 	return b.explainNoMatchingRule(v.User).String() +
-		"; if a policy has added this voter since the vote, withdraw it and cast it again"
+		"; if a policy has added this user since the vote, withdraw it and cast it again"
 }
 
 // whyExcluded says why the user cannot approve this revision. Authors cannot.
@@ -127,7 +128,7 @@ func (e *electorate) explainNoMatchingRule(user string) Explanation {
 		}
 	}
 	if len(rules) == 0 {
-		return Explanation{Reason: "nobody can satisfy any rule", Advice: "ask the owners of the policies to fix them"}
+		return Explanation{Reason: "no user can satisfy any rule", Advice: "ask the owners of the policies to fix them"}
 	}
 	reason := "no rule names " + user + " or one of their groups"
 	if len(RulesByRBAC(e.policies)) > 0 {
@@ -147,8 +148,8 @@ func (b *ballot) explainApprovals(s *seating, now time.Time) {
 		case !s.isValidForAnySeat(vote):
 			v.Why = b.explainExpiry(vote, now)
 		case len(b.reviewsByChange) > 0: // This text stays only for a vote that assignSeatsForChange leaves out.
-			v.Why = "no policy lists the ID of the voter's Git account in spec.people, so the voter could be one of the reviewers; " +
-				"ask the platform team to add it"
+			v.Why = "no policy lists the ID of the approver's Git account in spec.people, so they could be one of the reviewers; ask the " +
+				"platform team to add it"
 		}
 	}
 	for _, change := range s.perChange {
@@ -160,7 +161,7 @@ func (b *ballot) explainApprovals(s *seating, now time.Time) {
 	}
 }
 
-// explainSeats marks the approvals that fill a seat as counted.
+// explainSeats marks the approvals that a rule needs as counted.
 func (b *ballot) explainSeats(s *seating) {
 	for groupIndex, holders := range s.holders {
 		for _, holder := range holders {
@@ -172,9 +173,9 @@ func (b *ballot) explainSeats(s *seating) {
 	}
 }
 
-// explainUnusedApprovals explains the valid approvals of one person that fill no seat.
+// explainUnusedApprovals explains the valid approvals of one person that no rule needs.
 func (b *ballot) explainUnusedApprovals(person voter) {
-	// The primary approval of a person fills a seat. If the person has no seat, their first approval is the primary one.
+	// The primary approval of a person is the one that counts. If none counts, their first approval is the primary one.
 	primary := person.votes[0]
 	for _, vote := range person.votes {
 		if b.votes[vote].Counted {
@@ -217,7 +218,7 @@ func (b *ballot) explainExpiry(vote int, now time.Time) string {
 		longest.Name, longest.ValidFor)
 }
 
-// describeDigest is for a digest that somebody has sent, which can be missing or malformed.
+// describeDigest is for a digest that a user has sent, which can be missing or malformed.
 func describeDigest(digest string) string {
 	hex, ok := strings.CutPrefix(digest, digestPrefix)
 	switch {

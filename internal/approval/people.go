@@ -112,16 +112,16 @@ func (p personIndex) personID(user string) string {
 // nameOf returns the person's name for messages, or the account if they have none.
 func (p personIndex) nameOf(user string) string { return cmp.Or(p.nameByID[p.personID(user)], user) }
 
-// seatGroup is a rule with its seats. The policy ExcessName has a seat group that nobody can fill.
+// seatGroup is a rule with its required approvals. The policy ExcessName has a seatGroup that is unsatisfiable.
 type seatGroup struct {
 	// policyIndex is the index of the rule's policy in electorate.policies.
 	policyIndex int
 	rule        Rule
-	// seats is how many approvals the rule requires.
+	// `seats` is how many approvals the rule requires.
 	seats int
-	// problem says why nobody can ever fill these seats, or is empty.
+	// problem says why the rule is unsatisfiable, or is empty.
 	problem string
-	// acceptedRules are the rules whose people can fill a seat. The extra seat for an unknown author has several.
+	// acceptedRules are the rules whose approvers can give these approvals. The extra approval for an unknown author has several.
 	acceptedRules []namedRule
 }
 
@@ -133,13 +133,13 @@ type namedRule struct {
 
 // electorate says who may approve and who may reject. It knows neither votes nor the time.
 type electorate struct {
-	// policies are the policies that have seats, sorted by name.
+	// policies are the policies that require approvals, sorted by name.
 	policies []Policy
-	// seatGroups has the seats of all these policies.
+	// seatGroups has the required approvals of all these policies.
 	seatGroups []seatGroup
 	// persons says which accounts belong to the same person.
 	persons personIndex
-	// personRule says which users are people, and not programs.
+	// personRule says which users are people, and not automation.
 	personRule identity.Rule
 	// authors has the account with which a person changed the revision, by the ID of the person.
 	authors map[string]string
@@ -147,9 +147,9 @@ type electorate struct {
 	contributors contributorIndex
 	// unknownAuthor describes a change whose author could be any approver, or is empty.
 	unknownAuthor string
-	// unknownAuthorRefusal says which policy refuses an unknown author, or is empty.
+	// unknownAuthorRefusal says which policy denies an unknown author, or is empty.
 	unknownAuthorRefusal Explanation
-	// allowsPromotions is true if any policy has seats or needs no approval.
+	// allowsPromotions is true if any policy requires approvals, or explicitly needs none.
 	allowsPromotions bool
 }
 
@@ -173,7 +173,7 @@ func newElectorate(policies []Policy, subject Subject) electorate {
 		e.allowsPromotions = e.allowsPromotions || p.allowsPromotions()
 		if p.RefuseUnknownAuthor && refusable != "" && !subject.isExcusedBy(p) {
 			e.unknownAuthorRefusal = Explanation{
-				Reason: fmt.Sprintf("%s, and policy %s refuses unknown authors", refusable, p.Name),
+				Reason: fmt.Sprintf("%s, and policy %s denies unknown authors", refusable, p.Name),
 				Advice: "a person has to apply the change, or the policy has to allow an extra approval instead",
 			}
 		}
@@ -194,10 +194,10 @@ func newElectorate(policies []Policy, subject Subject) electorate {
 	return e
 }
 
-// maxSeatsPerRule is the largest number of seats of a rule. A Release cannot have more votes.
+// maxSeatsPerRule is the largest number of approvals that a rule can require. A Release cannot have more votes.
 const maxSeatsPerRule = 64
 
-// seatGroupsOf returns a seat group for each rule of a policy. A rule with a mistake gets seats that nobody can fill.
+// seatGroupsOf returns a seatGroup for each rule of a policy. An invalid rule is unsatisfiable.
 //
 //guard:i6
 func seatGroupsOf(policyIndex int, p Policy) (groups []seatGroup) {
@@ -215,7 +215,7 @@ func seatGroupsOf(policyIndex int, p Policy) (groups []seatGroup) {
 		case len(rule.Users) == 0 && len(rule.Groups) == 0 && !rule.RBAC:
 			group.problem = "it names no users and no groups"
 		case p.ValidFor <= 0:
-			group.problem = "its policy has no validFor, so each approval expires at once"
+			group.problem = "its policy has no validFor, so each approval expires immediately"
 		}
 		groups = append(groups, group)
 	}
@@ -227,7 +227,7 @@ func seatGroupsOf(policyIndex int, p Policy) (groups []seatGroup) {
 	return groups
 }
 
-// ruleLabel names the rule of a seat group as policy/rule.
+// ruleLabel names the rule of a seatGroup as policy/rule.
 func (e *electorate) ruleLabel(group seatGroup) string {
 	return e.policies[group.policyIndex].Name + "/" + group.rule.Name
 }
@@ -243,12 +243,12 @@ func (e *electorate) findAuthorAccount(user string) (account string, isAuthor bo
 	return contributor.Account, found
 }
 
-// acceptsVoter reports whether the voter matches a rule of this seat group.
+// acceptsVoter reports whether the approver matches a rule of this seatGroup.
 func (g seatGroup) acceptsVoter(user string, groups, permitted []string) bool {
 	return slices.ContainsFunc(g.acceptedRules, func(r namedRule) bool { return r.acceptsVoter(user, groups, permitted) })
 }
 
-// acceptsVoter reports whether the voter matches the rule. Its lists are sorted, and can be long.
+// acceptsVoter reports whether the approver matches the rule. Its lists are sorted, and can be long.
 //
 //guard:i6
 func (r namedRule) acceptsVoter(user string, groups, permitted []string) bool {
@@ -263,8 +263,8 @@ func (r namedRule) acceptsVoter(user string, groups, permitted []string) bool {
 	return r.RBAC && slices.Contains(permitted, RuleID(r.policyName, r.Name))
 }
 
-// mayVeto reports whether the rule gives the voter a veto. Unlike an approval, a veto also counts
-// from another account of a person whom the rule names.
+// mayVeto reports whether the rule gives the approver a veto. Unlike an approval, a veto also counts from
+// another account of a person whom the rule names.
 //
 //guard:i6
 func (e *electorate) mayVeto(group seatGroup, user string, groups, permitted []string) bool {

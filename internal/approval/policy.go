@@ -23,11 +23,11 @@ type Person struct {
 // Rule requires a number of approvals from certain people.
 type Rule struct {
 	Name string `json:"name"`
-	// RequiredApprovals is the number of seats, from 1 to 64. With another number, nobody can
-	// satisfy the rule.
+	// RequiredApprovals is the number of approvals that the rule requires, from 1 to 64. With another number, the
+	// rule is unsatisfiable.
 	RequiredApprovals int `json:"requiredApprovals"`
-	// Users and Groups are the people who can approve. If both are empty and RBAC is false, nobody
-	// can satisfy the rule.
+	// Users and Groups are the people who can approve. If both are empty and RBAC is false, the rule is
+	// unsatisfiable.
 	Users  []string `json:"users,omitempty"`
 	Groups []string `json:"groups,omitempty"`
 	// RBAC also accepts approvals from users whom RBAC allows to approve under this rule.
@@ -54,7 +54,7 @@ type Policy struct {
 	ValidFor time.Duration `json:"validFor,string"`
 	// Persons are people with several accounts.
 	Persons []Person `json:"persons,omitempty"`
-	// BreakGlass says who can promote a candidate in an emergency. If it is nil, nobody can.
+	// BreakGlass says who can promote a candidate in an emergency. If it is nil, no user can.
 	BreakGlass *BreakGlass `json:"breakGlass,omitempty"`
 	// RefuseUnknownAuthor blocks changes by an unknown author. Otherwise they need one more
 	// approval.
@@ -82,7 +82,7 @@ type Policy struct {
 	Windows Windows `json:"windows,omitzero"`
 	// ChangeFreeze is the reason of a change freeze, or empty if there is none.
 	ChangeFreeze string `json:"changeFreeze,omitempty"`
-	// Programs are the trusted programs.
+	// `Programs` lists the trusted automation.
 	Programs []v1alpha2.TrustedAutomation `json:"trustedPrograms,omitempty"`
 	// UnmanagedWorkloads is about Pods that belong to no Release, so no switch depends on it.
 	UnmanagedWorkloads v1alpha2.UnmanagedWorkloads `json:"-"`
@@ -226,8 +226,8 @@ func Covers(p *v1alpha2.ApprovalPolicy, namespace string) bool {
 	return slices.ContainsFunc(p.Spec.Namespaces, func(pattern string) bool { return matchesPattern(pattern, namespace) })
 }
 
-// replaceExcessivePolicies handles policies that are together too large. It drops their rules, and adds one policy that
-// nobody can satisfy. Their requirements stay, because these decide which Pods may start before an approval.
+// replaceExcessivePolicies handles policies that are together too large. It drops their rules, and adds one
+// unsatisfiable policy. Their requirements stay, because these decide which Pods may start before an approval.
 //
 //guard:i1
 func replaceExcessivePolicies(policies []*v1alpha2.ApprovalPolicy) []Policy {
@@ -242,9 +242,9 @@ func replaceExcessivePolicies(policies []*v1alpha2.ApprovalPolicy) []Policy {
 	return replacements
 }
 
-// ExcessName is the name of a policy that nobody can satisfy. It replaces the rules of the policies of a
-// namespace that are together too large. Each decision reads all of them, and the owner of a policy must not be
-// able to slow down the operator. It is not in lower case, so no ApprovalPolicy can have the same name.
+// ExcessName is the name of an unsatisfiable policy. It replaces the rules of the policies of a namespace that
+// are together too large. Each decision reads all of them, and the owner of a policy must not be able to slow
+// down the operator. It is not in lower case, so no ApprovalPolicy can have the same name.
 const ExcessName = "ALL"
 
 // maxNames and maxWindows are limits for all policies of a namespace together. There can be at most
@@ -281,8 +281,8 @@ func (s *policySize) exceedsLimits() bool {
 	return s.rules > MaxVotes || s.names > maxNames || s.windows > maxWindows
 }
 
-// matchesPattern reports whether the name of a namespace or an image matches a pattern. A star stands for any
-// characters or none. There are no other wildcards.
+// matchesPattern reports whether the name of a namespace or an image matches a pattern. The wildcard *
+// matches zero or more characters. There are no other wildcards.
 //
 //guard:i6
 func matchesPattern(pattern, name string) bool {
@@ -305,8 +305,7 @@ func matchesPattern(pattern, name string) bool {
 	return strings.HasSuffix(tail, parts[last])
 }
 
-// GroupsNamed returns the groups that any policy names. A receipt records only these groups of the
-// voter.
+// GroupsNamed returns the groups that any policy names. A signature records only these groups of the user.
 func GroupsNamed(policies []Policy) []string {
 	var groups []string
 	for i := range policies {

@@ -8,9 +8,8 @@ import (
 	"time"
 )
 
-// Problems lists the mistakes in a policy that the CRD schema cannot find. Each is a sentence that
-// names the field and says what to write. Such a policy blocks all promotions, so the admission
-// webhook refuses it.
+// Problems lists the mistakes in a policy that the CRD schema cannot find. Each is a sentence that names the
+// field and says what to write. Such a policy blocks all promotions, so the admission webhook denies it.
 //
 // A policy whose windows never open after now has a problem, too.
 //

@@ -12,19 +12,19 @@ import (
 // ClockSkew is how far in the future the time of an approval may be.
 const ClockSkew = time.Minute
 
-// voter is a person with their valid approvals, the earliest first.
+// A `voter` is a person with their valid approvals, the earliest first.
 type voter struct {
 	votes []int // indexes into ballot.votes
 }
 
-// seating assigns voters to seats at one point in time.
+// seating assigns approvers to required approvals at one point in time.
 type seating struct {
 	ballot *ballot
 	// now is the time at which the approvals have to be valid.
 	now time.Time
-	// voters are the people with a valid approval, sorted by their earliest approval.
+	// `voters` are the people with a valid approval, sorted by their earliest approval.
 	voters []voter
-	// holders has the people with a seat as indexes into voters, by seat group.
+	// holders has the assigned approvers as indexes into `voters`, by seatGroup.
 	holders [][]int
 	// perChange has the seating of each change that has code reviews. Only the seating that fillSeats returns has this list.
 	perChange []*seating
@@ -35,7 +35,7 @@ type seating struct {
 //guard:i6
 func (b *ballot) isCodeReview(vote int) bool { return vote >= b.castCount }
 
-// isValidFor reports whether an approval is valid for a seat group.
+// isValidFor reports whether an approval is valid for a seatGroup.
 //
 //guard:i6
 func (b *ballot) isValidFor(vote, groupIndex int, now time.Time) bool {
@@ -52,7 +52,8 @@ func (b *ballot) isValidFor(vote, groupIndex int, now time.Time) bool {
 	return !isFromFuture && !hasExpired
 }
 
-// fillSeats assigns the seats. With code reviews, it returns the seating of the change that lacks the most approvals.
+// fillSeats assigns approvers to the required approvals. With code reviews, it returns the seating of the change that lacks the most
+// approvals.
 //
 //guard:i6
 func (b *ballot) fillSeats(now time.Time) *seating {
@@ -68,17 +69,18 @@ func (b *ballot) fillSeats(now time.Time) *seating {
 	return worst
 }
 
-// byProgress puts the seating with more free seats first, and then the one with fewer seats. So the Total of a
-// complete verdict is a number that each change reaches, which the verification of its AuditRecord relies on.
+// byProgress puts the seating with more missing approvals first, and then the one with fewer required
+// approvals. So the Total of a complete verdict is a number that each change reaches, which the verification
+// of its AuditRecord relies on.
 func byProgress(a, b *seating) int {
 	filledInA, totalInA := a.countSeats()
 	filledInB, totalInB := b.countSeats()
 	return cmp.Or(cmp.Compare(totalInB-filledInB, totalInA-filledInA), cmp.Compare(totalInA, totalInB))
 }
 
-// assignSeats assigns as many seats as possible. A voter who matches several rules gets the seat that
-// helps most. This is a maximum bipartite matching of people and seats over all policies. People
-// who approved earlier get their seats first.
+// assignSeats satisfies as many required approvals as possible. An approver who matches several rules counts
+// for the one that helps most. This is a maximum bipartite matching of approvers and required approvals over
+// all policies. People who approved earlier are assigned first.
 func (b *ballot) assignSeats(now time.Time, approvals []int) *seating {
 	s := &seating{ballot: b, now: now, holders: make([][]int, len(b.seatGroups))}
 	s.groupByPerson(approvals)
@@ -117,13 +119,13 @@ func (s *seating) isValidForAnySeat(vote int) bool {
 	return false
 }
 
-// findSeat gives a voter a seat, and reports whether that was possible. If all seats are taken, it moves other voters
-// to other seats where possible. None of them loses a seat. In terms of the matching, this is one augmenting path.
-// visited has the seat groups that this search has already tried.
+// findSeat assigns an approver to a required approval, and reports whether that was possible. If all are taken, it
+// reassigns other approvers where possible. Each of them still counts. In terms of the matching, this is one
+// augmenting path. visited has the seatGroups that this search has already tried.
 //
-// For example, the rules qa and security have one seat each. Alice matches both rules, and Bob matches only qa.
-// Alice approves first, and gets the seat of qa. For Bob, findSeat finds that seat taken, and calls itself for Alice.
-// She moves to security, because qa is visited. Bob then gets the seat of qa.
+// For example, the rules qa and security require one approval each. Alice matches both rules, and Bob matches only
+// qa. Alice approves first, and counts for qa. For Bob, findSeat finds qa satisfied, and calls itself for Alice. She
+// moves to security, because qa is visited. Bob then counts for qa.
 //
 //guard:i6
 func (s *seating) findSeat(voterIndex int, visited []bool) bool {
@@ -147,7 +149,7 @@ func (s *seating) findSeat(voterIndex int, visited []bool) bool {
 	return false
 }
 
-// approvalFor returns the voter's earliest approval that is valid for a seat group, or -1.
+// approvalFor returns the approver's earliest approval that is valid for a seatGroup, or -1.
 func (s *seating) approvalFor(voterIndex, groupIndex int) int {
 	for _, vote := range s.voters[voterIndex].votes {
 		if s.ballot.isValidFor(vote, groupIndex, s.now) {
@@ -166,7 +168,7 @@ func (s *seating) isComplete() bool {
 }
 
 // quorumExpiry returns when the quorum will be lost because approvals expire. Not every expiry has this
-// effect, because another approver may take over the seat.
+// effect, because another approver may count instead.
 //
 //guard:i6
 func (b *ballot) quorumExpiry(now time.Time) time.Time {
@@ -190,7 +192,7 @@ func (b *ballot) quorumExpiry(now time.Time) time.Time {
 		}
 	}
 	if len(b.reviewsByChange) > 0 {
-		return time.Time{} // code reviews fill all seats
+		return time.Time{} // code reviews satisfy all rules
 	}
 	return now
 }

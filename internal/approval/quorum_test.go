@@ -23,13 +23,13 @@ func TestSeats(t *testing.T) {
 		"sec/32 two rules and one person": {reason: "sec/32: one person does not fill two rules", policies: []approval.Policy{policy("prod", group("qa", 1, "qa"), group("sec", 1, "sec"))}, votes: []approval.Vote{yes("bob", "qa", "sec")},
 			because: v1alpha2.ReasonAwaitingApproval, filled: "1/2", seats: []string{"prod/qa=bob"}, missing: []string{"prod/sec:1"}, message: "prod/sec needs 1 more approval, from a member of sec"},
 		"sec/32 two policies and one person": {reason: "sec/32: one person does not fill rules of two policies", policies: []approval.Policy{policy("a", users("qa", 1, "bob")), policy("b", users("qa", 1, "bob"))}, votes: []approval.Vote{yes("bob")},
-			because: v1alpha2.ReasonUnsatisfiable, filled: "1/2", seats: []string{"a/qa=bob"}, message: "b/qa needs 1 more approval, but nobody else can approve: ask the owners of policy b to add people"},
+			because: v1alpha2.ReasonUnsatisfiable, filled: "1/2", seats: []string{"a/qa=bob"}, message: "b/qa needs 1 more approval, but no other user can approve: ask the owners of policy b to add people"},
 		"CountTwo": {reason: "a rule may have several seats", policies: []approval.Policy{policy("prod", group("qa", 2, "qa"))}, votes: []approval.Vote{yes("bob", "qa"), yes("carol", "qa")},
 			outcome: approval.Approved, because: v1alpha2.ReasonQuorumMet, filled: "2/2", seats: []string{"prod/qa=bob", "prod/qa=carol"}},
 		"CountTwoHalf": {reason: "all seats of a rule have to be filled", policies: []approval.Policy{policy("prod", group("qa", 3, "qa"))}, votes: []approval.Vote{yes("bob", "qa")},
 			because: v1alpha2.ReasonAwaitingApproval, filled: "1/3", seats: []string{"prod/qa=bob"}, missing: []string{"prod/qa:2"}, message: "needs 2 more approvals"},
 		"Reserve": {reason: "people who approve first get the seats, and the others are in reserve", policies: []approval.Policy{policy("prod", group("qa", 1, "qa"))}, votes: []approval.Vote{yes("bob", "qa"), aged(2*time.Hour, yes("zoe", "qa"))},
-			outcome: approval.Approved, because: v1alpha2.ReasonQuorumMet, filled: "1/1", seats: []string{"prod/qa=zoe"}, why: map[string]string{"bob": "it is in reserve", "zoe": "+it counts for"}},
+			outcome: approval.Approved, because: v1alpha2.ReasonQuorumMet, filled: "1/1", seats: []string{"prod/qa=zoe"}, why: map[string]string{"bob": "it is recorded, but each rule that accepts this approver was already satisfied", "zoe": "+it counts for"}},
 	})
 }
 
@@ -46,7 +46,7 @@ func TestVetoes(t *testing.T) {
 			outcome: approval.Approved, because: v1alpha2.ReasonQuorumMet, seats: seats, why: map[string]string{"eve": "it does not block the candidate"}},
 		"UnnamedVoter": {reason: "users whom no rule names cannot block the candidate", policies: []approval.Policy{prod}, votes: []approval.Vote{bob, carol, no("mallory")}, outcome: approval.Approved, because: v1alpha2.ReasonQuorumMet, seats: seats},
 		"Author": {reason: "authors have a veto even if no rule names them", policies: []approval.Policy{prod}, votes: []approval.Vote{bob, carol, no("dev")},
-			outcome: approval.Rejected, because: v1alpha2.ReasonRejected, seats: seats, why: map[string]string{"dev": "+its voter changed this release"}, message: "dev (an author)"},
+			outcome: approval.Rejected, because: v1alpha2.ReasonRejected, seats: seats, why: map[string]string{"dev": "+the user changed this release"}, message: "dev (an author)"},
 		"AuthorsOtherAccount": {reason: "authors have a veto with any account", policies: []approval.Policy{with(prod, same("d", "dev", "dev2"))}, votes: []approval.Vote{bob, carol, no("dev2")}, outcome: approval.Rejected, because: v1alpha2.ReasonRejected, seats: seats},
 		"AccountOfMember":     {reason: "a veto counts from any account of the person", policies: []approval.Policy{with(prod, same("dora", "dora", "dora2"))}, votes: []approval.Vote{bob, carol, no("dora2")}, outcome: approval.Rejected, because: v1alpha2.ReasonRejected, seats: seats},
 		"Old":                 {reason: "a veto does not expire", policies: []approval.Policy{prod}, votes: []approval.Vote{bob, carol, aged(1e4*time.Hour, no("dora"))}, outcome: approval.Rejected, because: v1alpha2.ReasonRejected, seats: seats},

@@ -35,7 +35,8 @@ func whyNeitherApproverNorOnCall(policies []Policy, user string, groups, permitt
 	return Explanation{Reason: user + " may neither approve the revision nor use break-glass", Advice: whoCanReinstate}
 }
 
-// WhyAuthorCannotReinstate is the part of WhyNotReinstatable that needs no groups, so that the operator can ask it again. The candidate can be nil.
+// WhyAuthorCannotReinstate is the part of WhyNotReinstatable that needs no groups, so that the operator can evaluate it again.
+// The candidate can be nil.
 //
 // If the policies promote without approval, authors may undo each rollback. If no policy allows promotions, they may undo only an
 // automatic rollback of a revision that others have approved.

@@ -10,7 +10,7 @@ import (
 	"strings"
 )
 
-// filledSeats returns the filled seats, sorted by policy and rule.
+// filledSeats returns the counted approvals, sorted by policy and rule.
 func (s *seating) filledSeats() (seats []Seat) {
 	b := s.ballot
 	for groupIndex, holders := range s.holders {
@@ -57,7 +57,7 @@ func (s *seating) missingApprovals() (missing []Missing) {
 	return missing
 }
 
-// withPossibleApprovers adds the people who could still approve. Authors cannot, and people with a seat already count.
+// withPossibleApprovers adds the people who could still approve. Authors cannot, and assigned approvers already count.
 func (s *seating) withPossibleApprovers(m Missing, rule Rule) Missing {
 	if m.Broken != "" {
 		m.ByRBAC = nil
@@ -89,7 +89,7 @@ func (g seatGroup) rulesByRBAC() (ids []string) {
 	return sortedSet(ids)
 }
 
-// countSeats returns how many seats are filled, and how many there are.
+// countSeats returns how many approvals count, and how many are required.
 //
 //guard:i6
 func (s *seating) countSeats() (filled, total int) {
@@ -110,7 +110,7 @@ func (m Missing) describeApprovers() string {
 		names = append(names, "a user with the RBAC permission to approve approvalrules/"+id)
 	}
 	if len(names) == 0 {
-		return fmt.Sprintf("but nobody else can approve: ask the owners of policy %s to add people", m.Policy)
+		return fmt.Sprintf("but no other user can approve: ask the owners of policy %s to add people", m.Policy)
 	}
 	// A list that joinNames does not shorten ends with "or".
 	if last := len(names) - 1; last > 0 && last < maxListed {
@@ -122,9 +122,9 @@ func (m Missing) describeApprovers() string {
 func (m Missing) toSentence() string {
 	switch {
 	case m.Broken != "" && m.Rule == "":
-		return fmt.Sprintf("nobody can satisfy policy %s, because %s: ask its owners to fix it", m.Policy, m.Broken)
+		return fmt.Sprintf("no user can satisfy policy %s, because %s: ask its owners to fix it", m.Policy, m.Broken)
 	case m.Broken != "":
-		return fmt.Sprintf("nobody can satisfy rule %s/%s, because %s: ask the owners of the policy to fix it", m.Policy, m.Rule, m.Broken)
+		return fmt.Sprintf("no user can satisfy rule %s/%s, because %s: ask the owners of the policy to fix it", m.Policy, m.Rule, m.Broken)
 	case m.Rule == RuleUnknownAuthor:
 		return fmt.Sprintf("a change has an unknown author, so policy %s needs %s, %s",
 			m.Policy, moreApprovals(m.Count), m.describeApprovers())
@@ -192,7 +192,7 @@ func (v *Verdict) approvedMessage() string {
 	case len(v.Reviewers) == 0:
 		return "all approvals are there: " + joinNames(people)
 	case len(people) == 0:
-		return "this is a standard change, which needs no votes; its commits were reviewed by " + joinNames(v.Reviewers)
+		return "this is a standard change, which needs no approvals; its commits were reviewed by " + joinNames(v.Reviewers)
 	}
 	return "all approvals are there: " + joinNames(people) + ", and the code reviews of " + joinNames(v.Reviewers)
 }

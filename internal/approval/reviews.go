@@ -69,8 +69,8 @@ func reviewProblems(p Policy) (problems []string) {
 		reviewers := cmp.Or(r.CodeReviews, &v1alpha2.CodeReviewers{})
 		for _, account := range reviewers.Accounts {
 			if _, id := attestation.SplitAccount(account); id == "" {
-				problems = append(problems, fmt.Sprintf("codeReviews.accounts has %q, but people can rename a login; "+
-					"add the numeric ID, as in github:alice#583231", account))
+				problems = append(problems, fmt.Sprintf("codeReviews.accounts has %q, but a username can change; add the numeric ID, as "+
+					"in github:alice#583231", account))
 			}
 		}
 		for _, team := range reviewers.Teams {
@@ -96,8 +96,8 @@ func NotStandard(r *v1alpha2.CodeReviews) string {
 // team, and bots has the trusted bots. If a change lacks reviews, Problem completes a sentence about that Change.
 //
 // A review counts for a rule if the rule names the reviewer's ID or team, and the reviewer wrote nothing of that change.
-// A team can contain bots, so by default spec.people also has to list that ID.
-// Each reviewer fills one seat. If the reviewers are too few for all rules, the rules that come first by name get them.
+// A team can contain bots, so by default spec.people also has to list that ID. Each reviewer counts as one approval. If
+// the reviewers are too few for all rules, the rules that come first by name get them.
 //
 // For example, the rules qa and security of policy prod need one review each, and both name Bob and Carol. Bob and Carol
 // have reviewed commit 9f2c, but only Bob has reviewed 41d0. Rules is then [prod/qa], and Change is 41d0. So security needs a vote.
@@ -128,7 +128,7 @@ func CountReviews(policies []Policy, changes []v1alpha2.Change, teams map[string
 		}
 	}
 
-	// Add one rule after another. A rule stays if the reviewers of each change fill its seats and those of the earlier rules.
+	// Add one rule after another. A rule stays if the reviewers of each change satisfy it and the earlier rules.
 	filledSeats := 0
 	for _, group := range e.seatGroups {
 		if group.rule.CodeReviews == nil {
@@ -193,8 +193,8 @@ func DescribeUnlistedAuthor(account string) string {
 		"reviewer or approver; if it is a person, ask the platform team to add the account to spec.people"
 }
 
-// firstChangeWithTooFewReviews returns the index of the first entry of r.Changes whose reviewers fill fewer seats
-// than required, or -1.
+// firstChangeWithTooFewReviews returns the index of the first entry of r.Changes whose reviewers give fewer
+// approvals than required, or -1.
 //
 //guard:i6
 func (e electorate) firstChangeWithTooFewReviews(r *v1alpha2.CodeReviews, requiredSeats int) int {
@@ -316,25 +316,26 @@ func (b *ballot) addReviews() {
 	}
 }
 
-// forChange returns the ballot for one entry of reviewsByChange. Only a change with an unlisted author has the extra seats.
+// forChange returns the ballot for one entry of reviewsByChange. Only a change with an unlisted author needs the extra approvals.
 //
 //guard:i6
 func (b *ballot) forChange(index int) *ballot {
 	if !b.subject.CodeReviews.Changes[index].AuthorsListed {
 		return b
 	}
-	// The extra seats come last, so the other seat groups keep their indexes.
+	// The extra approvals come last, so the other seatGroups keep their indexes.
 	isExtra := func(group seatGroup) bool { return group.rule.Name == RuleUnknownAuthor }
 	withoutExtra := *b
 	withoutExtra.seatGroups = slices.DeleteFunc(slices.Clone(b.seatGroups), isExtra)
 	return &withoutExtra
 }
 
-// assignSeatsForChange assigns the seats for one change, from its code reviews and from the votes.
+// assignSeatsForChange assigns the required approvals for one change, from its code reviews and from the votes.
 //
-// The reviewer github:bob#42 and the voter bob@example.com could be the same person, who must not fill two seats. That
-// is ruled out only if spec.people lists the reviewer's ID, or the ID of a Git account of the voter. So this function
-// leaves out either the reviewers or the voters without such an entry, whichever fills more seats.
+// The reviewer github:bob#42 and the approver bob@example.com could be the same person, who must not count twice. That
+// is ruled out only if spec.people lists the reviewer's ID, or the ID of a Git account of the approver. So this
+// function leaves out either the reviewers or the approvers without such an entry, whichever satisfies more required
+// approvals.
 //
 //guard:i6
 func (b *ballot) assignSeatsForChange(now time.Time, reviews []int) *seating {
@@ -354,7 +355,7 @@ func (b *ballot) assignSeatsForChange(now time.Time, reviews []int) *seating {
 	return slices.MaxFunc([]*seating{withAllReviews, withAllVotes}, byProgress)
 }
 
-// countedReviewers returns the accounts whose code review fills a seat.
+// countedReviewers returns the accounts whose code review counts as an approval.
 func (b *ballot) countedReviewers() (accounts []string) {
 	for _, v := range b.votes[b.castCount:] {
 		if v.Counted {

@@ -12,9 +12,9 @@ import (
 	"github.com/countersign/countersign/internal/approval/identity"
 )
 
-// Unsatisfiable lists the requirements that nobody can ever satisfy. Each is a sentence without a
-// full stop that says who has to fix the policy. The members of a group are not known here, so each
-// group is assumed to have enough of them. The same is true of users who may approve by RBAC.
+// Unsatisfiable lists the requirements that can never be satisfied. Each is a sentence without a full stop
+// that says who has to fix the policy. The members of a group are not known here, so each group is assumed to
+// have enough of them. The same is true of users who may approve by RBAC.
 //
 // The subject needs neither a digest nor a complete list of authors, so people can see these
 // mistakes before they vote.
@@ -26,9 +26,9 @@ func Unsatisfiable(policies []Policy, subject Subject) []string {
 // MaxVotes is how many votes a Release can have.
 const MaxVotes = 32
 
-// unsatisfiableRequirements simulates that everybody who can approve does, and returns what is still missing.
-// The time for that grows fast with the number of seats, and the owner of a policy must not be able
-// to slow down the operator. So it does not simulate more seats than there can be votes.
+// unsatisfiableRequirements simulates that every eligible user approves, and returns what is still missing.
+// The time for that grows fast with the number of required approvals, and the owner of a policy must not be
+// able to slow down the operator. So it does not simulate more required approvals than there can be votes.
 //
 //guard:i18
 func (b *ballot) unsatisfiableRequirements() []string {
@@ -69,8 +69,8 @@ func (e *electorate) totalSeats() (seats int) {
 	return seats
 }
 
-// unanimousBallot returns a ballot in which everybody approves. Rules with groups, RBAC or many users are
-// assumed to have enough people, and the same invented voters match all of them.
+// unanimousBallot returns a ballot in which every eligible user approves. Rules with groups, RBAC or many
+// users are assumed to have enough people, and the same simulated approvers match all of them.
 //
 //guard:i18
 func (e *electorate) unanimousBallot() *ballot {
@@ -80,7 +80,7 @@ func (e *electorate) unanimousBallot() *ballot {
 	)
 	all := &ballot{electorate: *e, subject: Subject{Digest: digest}, rejectionSlots: map[string]string{}}
 	all.seatGroups = slices.Clone(e.seatGroups)
-	// The invented voters have no real names, and no policy lists them. They have to count anyway.
+	// The simulated approvers have no real names, and no policy lists them. They have to count anyway.
 	all.personRule = identity.Rule{}
 	all.contributors.unlistedAccount = ""
 
@@ -115,8 +115,9 @@ func (e *electorate) unanimousBallot() *ballot {
 	return all
 }
 
-// possibleGroupMembers returns the users who are assumed to be in every group. Usually it invents one user for each seat.
-// But if spec.people lacks a commit author, only the users in spec.people can approve. It returns those, if they are few.
+// possibleGroupMembers returns the users who are assumed to be in every group. Usually it simulates one user for each
+// required approval. But if spec.people lacks a commit author, only the users in spec.people can approve. It returns
+// those, if they are few.
 //
 //guard:i18
 func (e *electorate) possibleGroupMembers() (users []string) {

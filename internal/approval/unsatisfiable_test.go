@@ -22,14 +22,14 @@ func TestUnsatisfiable(t *testing.T) {
 		want     []string
 	}{
 		"Enough":        {"there are as many people as seats", []approval.Policy{policy("prod", users("qa", 2, "bob", "carol"))}, nil, nil},
-		"TooFew":        {"there are fewer people than seats", []approval.Policy{policy("prod", users("qa", 3, "bob", "carol"))}, nil, []string{"prod/qa needs 1 more approval, but nobody else can approve: ask the owners of policy prod to add people"}},
+		"TooFew":        {"there are fewer people than seats", []approval.Policy{policy("prod", users("qa", 3, "bob", "carol"))}, nil, []string{"prod/qa needs 1 more approval, but no other user can approve: ask the owners of policy prod to add people"}},
 		"Author":        {"authors cannot fill a seat", []approval.Policy{policy("prod", users("qa", 2, "bob", "carol"))}, []string{"bob"}, []string{"prod/qa needs 1 more approval"}},
 		"OneHuman":      {"two accounts of one person fill one seat", []approval.Policy{with(policy("prod", users("qa", 2, "bob", "bob2")), same("bob", "bob", "bob2"))}, nil, []string{"prod/qa needs 1 more"}},
-		"Program":       {"programs cannot fill a seat", []approval.Policy{policy("prod", users("qa", 1, "system:serviceaccount:ci:bot"))}, nil, []string{"nobody else can approve"}},
+		"Program":       {"programs cannot fill a seat", []approval.Policy{policy("prod", users("qa", 1, "system:serviceaccount:ci:bot"))}, nil, []string{"no other user can approve"}},
 		"Conflict":      {"two policies need the same person", []approval.Policy{policy("a", users("qa", 1, "bob")), policy("b", users("qa", 1, "bob"))}, nil, []string{"b/qa needs 1 more"}},
 		"Group":         {"a group may have enough members", []approval.Policy{policy("prod", group("qa", 5, "qa"))}, nil, nil},
 		"RBAC":          {"RBAC may allow enough people", []approval.Policy{policy("prod", rbac)}, nil, nil},
-		"Broken":        {"nobody can satisfy a broken rule", []approval.Policy{policy("prod", users("qa", 0, "bob"))}, nil, []string{"nobody can satisfy rule prod/qa"}},
+		"Broken":        {"nobody can satisfy a broken rule", []approval.Policy{policy("prod", users("qa", 0, "bob"))}, nil, []string{"no user can satisfy rule prod/qa"}},
 		"UnknownAuthor": {"nobody is left for the extra approval", []approval.Policy{policy("prod", users("qa", 1, "bob"))}, []string{"system:serviceaccount:a:b"}, []string{"a change has an unknown author"}},
 		"TooMany":       {"sec/148: more seats than a Release can have votes", []approval.Policy{policy("a", group("qa", 20, "qa")), policy("b", group("qa", 13, "qa"))}, nil, []string{"the policies require 33 approvals in total, and a Release can have only 32 votes"}},
 		"AsManyAsVotes": {"as many seats as votes", []approval.Policy{policy("a", group("qa", 32, "qa"))}, nil, nil},

@@ -19,7 +19,7 @@ type Subject struct {
 	EarlierDigests []string
 	// Authors are the users who changed the revision since the last promotion.
 	Authors []string
-	// Contributors are the authors that attestations have named, also if somebody has deleted the attestation since.
+	// Contributors are the authors that attestations have named, also if the attestation was deleted since.
 	Contributors []v1alpha2.Contributor
 	// Provenance has the result of the current attestations, for each image and for the manifests.
 	Provenance []v1alpha2.Provenance
@@ -37,7 +37,7 @@ type Subject struct {
 	OnlyAdopts bool
 	// PreconditionsMetUntil says when the last yes of each precondition expires. Only the operator knows that.
 	PreconditionsMetUntil map[string]time.Time
-	// People says which authors and voters are people.
+	// People says which authors and approvers are people.
 	People identity.Rule
 }
 
@@ -88,20 +88,20 @@ const (
 	// Pending means that approvals are missing, or that traffic cannot move at this time. It is the
 	// zero value.
 	Pending Outcome = iota
-	// Approved means that every seat is filled and there is no veto.
+	// Approved means that all required approvals are present and there is no veto.
 	Approved
-	// Rejected means that an author or a voter with a veto rejects the candidate.
+	// Rejected means that an author or an approver with a veto rejects the candidate.
 	Rejected
 	// Blocked means that votes cannot help. Reason says whether a policy or the list of authors is
 	// missing.
 	Blocked
 )
 
-// Seat is a filled seat.
+// `Seat` is a required approval that was given.
 type Seat struct {
-	// Policy and Rule are the names of the rule that the seat belongs to.
+	// Policy and Rule are the names of the rule that the approval counts for.
 	Policy, Rule string
-	// Person is the name that a policy gives the voter, or User if there is none.
+	// Person is the name that a policy gives the approver, or User if there is none.
 	Person string
 	// User is the account that voted, and Slot is where its vote is. Slot is empty for a code review.
 	User, Slot string
@@ -110,7 +110,7 @@ type Seat struct {
 // ExplainedVote is a vote and its effect.
 type ExplainedVote struct {
 	Vote
-	// Counted is true if the vote has an effect. It fills a seat or is a veto.
+	// Counted is true if the vote has an effect. It counts as an approval or is a veto.
 	Counted bool
 	// Rejects is true for a valid rejection of the subject, with or without a veto.
 	Rejects bool
@@ -146,21 +146,21 @@ type Verdict struct {
 	// Reason is one of these reasons of the API: QuorumMet, AwaitingApproval, Unsatisfiable,
 	// OutsideWindow, PreconditionNotMet, ChangeFreeze, Rejected, NoPolicy, AuthorsUnknown, AttestationMissing.
 	Reason string
-	// Seats are the filled seats, sorted by policy and rule.
+	// `Seats` are the counted approvals, sorted by policy and rule.
 	Seats []Seat
-	// Reviewers are the accounts whose code review fills a seat for any change, sorted. Seats has those of one change.
+	// Reviewers are the accounts whose code review counts as an approval for any change, sorted. `Seats` has those of one change.
 	Reviewers []string
 	// Votes are all votes, sorted by slot.
 	Votes []ExplainedVote
-	// Missing is what the policies still need, sorted by policy and rule. Once the votes are judged,
-	// it is empty if every seat is filled. A veto does not change it.
+	// Missing is what the policies still need, sorted by policy and rule. Once the votes are judged, it is empty
+	// if all required approvals are present. A veto does not change it.
 	Missing []Missing
-	// Filled is how many people have approved, out of the Total that the policies require. Once the
-	// votes are judged, both are equal if every seat is filled. A veto does not change them.
+	// Filled is how many people have approved, out of the Total that the policies require. Once the votes are
+	// judged, both are equal if all required approvals are present. A veto does not change them.
 	Filled, Total int
 	// Vetoes are the users whose rejections block the candidate.
 	Vetoes []string
-	// QuorumMet is true if every seat is filled and there is no veto. A change freeze, a closed
+	// QuorumMet is true if all required approvals are present and there is no veto. A change freeze, a closed
 	// window or a precondition can still delay the promotion.
 	QuorumMet bool
 	// Delays lists all that the candidate still needs, the most important thing first. It is empty if the votes cannot be judged.
@@ -179,7 +179,7 @@ type Verdict struct {
 	// Message says what has to happen next, in one sentence without a full stop. It changes only
 	// when the verdict changes.
 	Message string
-	// refusesOnlyVotes is true if a policy refuses an unknown author. That does not stop break-glass.
+	// refusesOnlyVotes is true if a policy denies an unknown author. That does not stop break-glass.
 	refusesOnlyVotes bool
 }
 

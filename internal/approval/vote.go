@@ -10,14 +10,13 @@ import (
 	"github.com/countersign/countersign/api/v1alpha2"
 )
 
-// Decision is the choice of a voter. The zero value never counts.
+// Decision says whether a vote is an approval or a rejection. The zero value never counts.
 type Decision string
 
 const (
 	// Approve agrees to the promotion of the candidate.
 	Approve Decision = "approve"
-	// Reject blocks the candidate if the voter has a veto. It also cancels all approvals by the
-	// same person.
+	// Reject blocks the candidate if the approver has a veto. It also cancels all approvals by the same person.
 	Reject Decision = "reject"
 )
 
@@ -28,8 +27,7 @@ const (
 
 // Vote is a vote, read from its annotation and from its verified receipt.
 type Vote struct {
-	// Slot is the last part of the annotation's key. The voter chooses it, so it never proves who
-	// voted.
+	// Slot is the last part of the annotation's key. The user chooses it, so it never proves who voted.
 	Slot string
 	// Decision and Digest come from the annotation. They are empty if it cannot be parsed.
 	Decision Decision
@@ -42,7 +40,7 @@ type Vote struct {
 	// Permitted are the IDs of the rules that RBAC allows the user to approve under. The receipt
 	// proves the permission at the time of the vote, and it still exists.
 	Permitted []string
-	// Comment is the voter's remark. It has no effect.
+	// Comment is the user's comment. It has no effect.
 	Comment string
 	// Invalid says why the vote proves nothing. A vote with this text never counts.
 	Invalid string

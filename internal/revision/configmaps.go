@@ -61,7 +61,7 @@ func WithoutValues(configMap *corev1.ConfigMap) *corev1.ConfigMap {
 // maxReadBytes limits the memory for the result of ReadConfigMaps.
 const maxReadBytes = 8 << 20
 
-// ReadConfigMaps returns the data that Diff needs. get reads the ConfigMap with a name. The result lacks the copies that no longer
+// ReadConfigMaps returns the data that Diff needs. get reads the ConfigMap with a name. The result lacks the snapshots that no longer
 // exist, and those after the first 8 MiB.
 //
 //guard:i18

@@ -47,7 +47,7 @@ const (
 	SectionDeployment   SectionKind = "Deployment"
 	SectionCronJob      SectionKind = "CronJob"
 	SectionImageDigests SectionKind = "Image digests"
-	SectionStep         SectionKind = "Step"
+	SectionStep         SectionKind = "Job"
 	SectionService      SectionKind = "Service"
 	SectionChecks       SectionKind = "Checks"
 	SectionConfigMap    SectionKind = "ConfigMap"
@@ -166,7 +166,7 @@ func withoutData(fields map[string]any) map[string]any {
 // Kustomize gives a ConfigMap or Secret a new name with each change. findReplaced returns the removed section whose object had
 // the place of a section's object, or the zero value. earlier has the changes of all Pod templates.
 //
-// Nobody sees the values of a Secret. So it replaces another Secret only if their names differ only in that hash.
+// Secret values are never shown. So it replaces another Secret only if their names differ only in that hash.
 func findReplaced(id sectionID, removed []sectionID, earlier []Section) sectionID {
 	if id.kind != SectionConfigMap && id.kind != SectionSecret {
 		return sectionID{}
@@ -191,7 +191,7 @@ func findReplaced(id sectionID, removed []sectionID, earlier []Section) sectionI
 // nameHash matches the suffix that kustomize adds to a generated name. Its alphabet has no vowels.
 var nameHash = regexp.MustCompile(`-[24-9bcdfghkmt]{10}$`)
 
-// WithoutNameHash returns the name of a ConfigMap or Secret as people wrote it in a kustomization.
+// WithoutNameHash returns the name of a ConfigMap or Secret as written in a kustomization.
 func WithoutNameHash(name string) string { return nameHash.ReplaceAllString(name, "") }
 
 // Lines returns the text of the sections that have changes. It can have control characters from the authors.
@@ -328,7 +328,7 @@ func (r *Revision) remainingFields() map[string]any {
 	isWithoutHook := func(step v1alpha2.PrePromotionJob) bool { return !slices.Contains(stepNames, step.Name) }
 	for _, step := range r.Spec.PrePromotionJobs {
 		if isWithoutHook(step) {
-			fields["step "+step.Name+", whose hook has not arrived"] = step
+			fields["Job "+step.Name+", whose hook has not been applied"] = step
 		}
 	}
 

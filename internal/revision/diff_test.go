@@ -81,7 +81,7 @@ func TestDiff(t *testing.T) {
 		{"blue/green instead of in place", func(r *Revision) { r.Workloads[1].Strategy = v1alpha2.BlueGreen },
 			"Deployment mail|~ releaseStrategy: InPlace -> BlueGreen"},
 		{"a schedule", func(r *Revision) { r.Workloads[2].CronJob.Schedule = "@hourly" }, `CronJob invoices|~ schedule: "" -> @hourly`},
-		{"a step", func(r *Revision) { r.Spec.PrePromotionJobs[1] = stepWith("seed", "db:2") }, "Step seed|~ " + image + ": db:1 -> db:2"},
+		{"a step", func(r *Revision) { r.Spec.PrePromotionJobs[1] = stepWith("seed", "db:2") }, "Job seed|~ " + image + ": db:1 -> db:2"},
 		{"the order of steps", func(r *Revision) { slices.Reverse(r.Spec.PrePromotionJobs) }, `Parameters|~ prePromotionJobs: ["migrate","seed"] -> ["seed","migrate"]`},
 		{"a check", func(r *Revision) { r.Spec.Checks.PrePromotion[0].PeriodSeconds = 7 }, "Checks|~ prePromotion[smoke].periodSeconds: 1 -> 7"},
 		{"a port", func(r *Revision) { r.Services[0].Ports[0].Port = 81 }, "Service shop|~ ports[http].port: 80 -> 81"},

@@ -1,7 +1,7 @@
 // Copyright The Countersign Authors.
 // SPDX-License-Identifier: Apache-2.0
 
-// Package revision defines a Revision: everything that people approve for one version of an application.
+// Package revision defines a Revision: everything that an approval covers for one version of an application.
 // Approvers see this value, the digest covers it, the operator runs it, and the archive keeps it. So these four
 // cannot disagree:
 //
@@ -9,13 +9,13 @@
 //	                                             |                  |
 //	                                           Hash               Digest
 //
-// Hash covers only what people wrote. So the operator can tell at once whether somebody applied a new revision,
+// Hash covers only what users wrote. So the operator can tell immediately whether the applied spec is a new revision,
 // the active revision or the previous revision.
 //
-// Digest is what people vote on. It also covers what becomes known later: the images behind the tags, and the
+// Digest is what approvers approve or reject. It also covers what becomes known later: the images behind the tags, and the
 // Pod template after admission. It includes the UID of the Release and the number of the candidate, so a vote is
 // valid for one candidate only. It covers no policies and no attestations, so a new policy or a late attestation
-// does not end a vote by itself.
+// does not automatically invalidate a vote.
 //
 // A ControllerRevision stores each revision under a name that follows from the digest. Each reader verifies the
 // content against the digest, so it does not matter who wrote that object.
@@ -36,27 +36,27 @@ import (
 	"github.com/countersign/countersign/internal/revision/resolved"
 )
 
-// Revision is everything that people approve. Its JSON is the text behind the digest. Treat a Revision as read-only,
+// Revision is everything that an approval covers. Its JSON is the text behind the digest. Treat a Revision as read-only,
 // because it shares memory with the objects that it was made from.
 type Revision struct {
 	// Kind is the version of this format. If existing revisions must be approved again, increase it.
 	Kind string `json:"kind"`
 	Owner
-	// Number counts the candidates of the Release, so people vote again if somebody restores an earlier spec. It is 0
-	// for what already ran when the Release arrived, or when somebody restored it.
+	// Number counts the candidates of the Release, so a restored earlier spec needs new approvals. It is 0
+	// for what already ran when the Release was created or restored.
 	Number int64 `json:"number,string"`
-	// Spec has the Services, steps, checks and settings.
+	// Spec has the Services, pre-promotion Jobs, checks and settings.
 	Spec Settings `json:"spec"`
-	// Workloads are as people wrote them. The blue/green template of a candidate comes from its Deployment, so it
+	// Workloads are as written in the manifests. The blue/green template of a candidate comes from its Deployment, so it
 	// includes changes by admission controllers.
 	Workloads []v1alpha2.Workload `json:"workloads"`
 	// Services maps each listed Service to its workload.
 	Services []Service `json:"services"`
 	// RemovedServices names the Services that the promotion stops protecting, sorted. They include Services that a rollback has left.
 	RemovedServices []string `json:"removedServices,omitempty"`
-	// Hooks has the content of the hook Jobs that the steps name, by the name in their jobRef.
+	// Hooks has the content of the hook Jobs that spec.prePromotionJobs references, by the name in their jobRef.
 	Hooks map[string]v1alpha2.JobSpec `json:"hooks,omitempty"`
-	// Config are the ConfigMaps and Secrets that the operator copies.
+	// Config are the ConfigMaps and Secrets that the operator snapshots.
 	Config []v1alpha2.ConfigSnapshot `json:"config"`
 	// SecretKeys has a keyed hash of each value, by the name of the Secret and the key. So approvers see which keys
 	// change, without the right to read Secrets. It lacks a Secret with more than about 200 keys.
@@ -119,7 +119,7 @@ type Objects struct {
 	Config   []v1alpha2.ConfigSnapshot
 }
 
-// New returns the revision of a spec. specHash is the digest.SpecHash of what people wrote.
+// New returns the revision of a spec. specHash is the digest.SpecHash of the spec as written.
 //
 //guard:i1
 func New(owner Owner, spec resolved.Spec, specHash string, objects Objects) Revision {
@@ -167,7 +167,7 @@ func (r *Revision) ResolvedSpec() resolved.Spec {
 	return spec
 }
 
-// Hash identifies what people wrote, with 32 lower-case hex digits. A new CheckTemplate does not change it, or each
+// Hash identifies what users wrote, with 32 lower-case hex digits. A new CheckTemplate does not change it, or each
 // stable Release would get a candidate. It includes the UID, so a Release never takes the Pods of another one for its own.
 //
 //guard:i1
@@ -196,7 +196,7 @@ func (r *Revision) Workload(name string) *v1alpha2.Workload {
 	return nil
 }
 
-// Version returns the tag of the image of the first container, which people take for the version of the application. It is
+// Version returns the first container's image tag, which users read as the application version. It is
 // empty if that image has no tag.
 func (r *Revision) Version() string {
 	if len(r.Workloads) == 0 || len(r.Workloads[0].Pod().Spec.Containers) == 0 {
@@ -205,7 +205,7 @@ func (r *Revision) Version() string {
 	return imageref.Parse(r.Workloads[0].Pod().Spec.Containers[0].Image).Tag
 }
 
-// Steps returns the steps that run, with the content of their hooks.
+// Steps returns the pre-promotion Jobs that run, with the content of their hooks.
 func (r *Revision) Steps() []v1alpha2.PrePromotionJob { return r.ResolvedSpec().Steps() }
 
 // InPlace returns the workloads that the operator updates after the promotion.
@@ -236,7 +236,7 @@ func (r Revision) WithTemplates(deployed map[string]corev1.PodTemplateSpec) Revi
 	return r
 }
 
-// Render returns a copy of a workload that uses the copies and the image digests of the revision. Each Deployment and
+// Render returns a copy of a workload that uses the snapshots and the image digests of the revision. Each Deployment and
 // CronJob of the operator gets its content from here.
 //
 //guard:i1

@@ -359,7 +359,7 @@ func TestTakeOver(t *testing.T) {
 			w.colors[green].leftovers = []world.Pod{{Name: "slow", RevisionHash: "other", Ready: true}}
 			w.run()
 			w.wantsAdopted("shop")
-			w.wantsWaiting("Pod slow to end")
+			w.wantsWaiting("Pod slow to terminate")
 			w.colors[green].leftovers = nil
 			w.run()
 			w.wantsTraffic(blue)
@@ -442,7 +442,7 @@ func TestTakeOver(t *testing.T) {
 			pod.Volumes = volumesOf("gone", false)
 			pod.Containers[0].VolumeMounts = []corev1.VolumeMount{{Name: pod.Volumes[0].Name, MountPath: "/etc/shop"}}
 			w.run()
-			w.wantsStalled(v1alpha2.ReasonAdoptedUnusable, "cannot copy the old Pods for a rollback: ConfigMap gone")
+			w.wantsStalled(v1alpha2.ReasonAdoptedUnusable, "cannot copy the adopted Pods for a rollback: ConfigMap gone")
 		},
 		"no color is free for a copy": func(t *testing.T) {
 			w := newModel(t, withAdopted)

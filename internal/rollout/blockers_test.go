@@ -63,7 +63,7 @@ func TestTheLastApproverIsPromisedOnlyASwitchThatHappens(t *testing.T) {
 		},
 		"a check has no result": {
 			beforeTests:  func(w *model) { w.outcomes["smoke"] = v1alpha2.CheckInconclusive },
-			alsoWaitsFor: "the checks before the switch",
+			alsoWaitsFor: "the pre-promotion checks",
 		},
 		"a Service is missing": {
 			afterTests:   func(w *model) { delete(w.services, "admin") },
@@ -81,7 +81,7 @@ func TestTheLastApproverIsPromisedOnlyASwitchThatHappens(t *testing.T) {
 		},
 		"a Pod has failed": {
 			afterTests:   func(w *model) { w.colors[green].missing = 1 },
-			alsoWaitsFor: "the Pods of the candidate",
+			alsoWaitsFor: "the candidate's Pods",
 		},
 	} {
 		t.Run(name, func(t *testing.T) {

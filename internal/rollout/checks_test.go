@@ -20,7 +20,7 @@ func TestChecks(t *testing.T) {
 			w.edit("v2")
 			w.run()
 			w.wants(v1alpha2.PhaseTesting)
-			w.wantsWaiting("the checks before the switch")
+			w.wantsWaiting("the pre-promotion checks")
 			if len(ofSpec(w.last.Checks)) != 1 {
 				t.Fatalf("these run: %+v", w.last.Checks)
 			}

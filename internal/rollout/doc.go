@@ -11,11 +11,11 @@
 //
 // The state of each stage has the fields in and out. So a reader can tell what a line does:
 //
-//	c.in.Replicas()      // asks the World
-//	c.DesiredReplicas()  // asks the stage
+//	c.in.Replicas()      // queries the World
+//	c.DesiredReplicas()  // queries the stage
 //	c.out.Scale(...)     // adds a write to the decision
 //
-// This is the life of a revision:
+// This is the lifecycle of a revision:
 //
 //	Preparing -> Testing -> AwaitingApproval -> Promoting -> Observing -> Stable
 //	    |           |              |                            |

@@ -104,7 +104,7 @@ func TestTroubledCandidate(t *testing.T) {
 	w.edit("v2")
 	w.colors[green] = &color{slow: true, trouble: "its container app cannot start with image v2 (ImagePullBackOff)"}
 	w.run()
-	w.wantsWaiting("the Pods of the candidate: its container app cannot start with image v2 (ImagePullBackOff)")
+	w.wantsWaiting("the candidate's Pods: its container app cannot start with image v2 (ImagePullBackOff)")
 	w.pass(600 * time.Second)
 	w.wantsStalled(v1alpha2.ReasonProgressDeadlineExceeded,
 		"The candidate in green was not ready and tested within 10 minutes: its container app cannot start with image v2 (ImagePullBackOff). Apply a fixed template, or retry: ")

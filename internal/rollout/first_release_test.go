@@ -154,13 +154,13 @@ func TestFirstRelease(t *testing.T) {
 			w := newModel(t)
 			w.colors[blue].slow = true
 			w.run()
-			w.wantsWaiting("the Pods of the candidate")
+			w.wantsWaiting("the candidate's Pods")
 			w.colors[blue].quota = "exceeded quota: team"
 			w.run()
-			w.wantsWaiting("the Pods of the candidate: Kubernetes cannot create its Pods: exceeded quota: team")
+			w.wantsWaiting("the candidate's Pods: Kubernetes cannot create its Pods: exceeded quota: team")
 			w.colors[blue].trouble = "its container app cannot start"
 			w.run()
-			w.wantsWaiting("the Pods of the candidate: its container app cannot start")
+			w.wantsWaiting("the candidate's Pods: its container app cannot start")
 		},
 		"the API server refuses the Deployment": func(t *testing.T) {
 			w := newModel(t)
@@ -185,7 +185,7 @@ func TestFirstRelease(t *testing.T) {
 			w.colors[blue].slow = true
 			w.run()
 			w.wants(v1alpha2.PhasePreparing)
-			w.wantsWaiting("the Pods of the candidate")
+			w.wantsWaiting("the candidate's Pods")
 			w.pass(600 * time.Second)
 			w.wants(v1alpha2.PhaseFailed)
 			w.wantsStalled(v1alpha2.ReasonProgressDeadlineExceeded, "kubectl events -n prod --for pod/shop-blue-0")

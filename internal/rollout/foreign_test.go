@@ -15,7 +15,7 @@ import (
 )
 
 func TestForeignEndpoints(t *testing.T) {
-	const says = "endpointslice/early sends traffic of Service shop to addresses that nobody approved. Ask who created it, then delete it and remove any finalizers: kubectl delete endpointslice/early -n prod"
+	const says = "endpointslice/early sends traffic of Service shop to unapproved addresses. Ask who created it, then delete it and remove any finalizers: kubectl delete endpointslice/early -n prod"
 	scenarios(t, map[string]func(*testing.T){
 		"sec/69 a Service with foreign endpoints is not taken over": func(t *testing.T) {
 			w := newModel(t)

@@ -26,16 +26,16 @@ func TestPromotionIsBlocked(t *testing.T) {
 		after   func(*model) // it is approved
 		waiting string
 	}{
-		"D02 its Pods are not available": {after: func(w *model) { w.colors[green].missing = 1 }, waiting: "the Pods of the candidate"},
+		"D02 its Pods are not available": {after: func(w *model) { w.colors[green].missing = 1 }, waiting: "the candidate's Pods"},
 		"its Pods are not available, and the endpoints lag": {after: func(w *model) {
 			w.lag, w.colors[green].missing = true, 1
-		}, waiting: "the Pods of the candidate"},
-		"its checks run":                       {before: func(w *model) { w.outcomes["smoke"] = v1alpha2.CheckRunning }, waiting: "the checks before the switch"},
+		}, waiting: "the candidate's Pods"},
+		"its checks run":                       {before: func(w *model) { w.outcomes["smoke"] = v1alpha2.CheckRunning }, waiting: "the pre-promotion checks"},
 		"nobody approved":                      {after: func(w *model) { w.votes = map[string]approval.Vote{} }, waiting: "1 approval from bob or carol"},
 		"D19 the vote is for another revision": {after: func(w *model) { w.votes["bob"] = vote("bob", "sha256:other", w.now) }, waiting: "1 approval from bob or carol"},
 		"the vote proves nothing": {after: func(w *model) {
 			v := w.votes["bob"]
-			v.Invalid = "the receipt is not valid"
+			v.Invalid = "the signature is not valid"
 			w.votes["bob"] = v
 		}, waiting: "1 approval from bob or carol"},
 		"its author approved": {after: func(w *model) {

@@ -106,10 +106,10 @@ func TestPreviewReplicas(t *testing.T) {
 			w.colors[green].missing, w.outcomes["smoke"] = 0, v1alpha2.CheckRunning
 			w.run()
 			w.wants(v1alpha2.PhaseTesting)
-			w.wantsWaiting("the checks before the switch on all 3 Pods")
+			w.wantsWaiting("the pre-promotion checks on all 3 Pods")
 			w.colors[green].missing = 1 // after it had grown
 			w.run()
-			w.wantsWaiting("the Pods of the candidate")
+			w.wantsWaiting("the candidate's Pods")
 			if got := w.rel.Status.Candidate.Digest; got != digest {
 				t.Errorf("the digest was %s and is %s", digest, got)
 			}

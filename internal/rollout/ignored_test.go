@@ -28,7 +28,7 @@ func TestBreakGlassIgnored(t *testing.T) {
 		"sec/61 once": func(t *testing.T) {
 			w := start(t)
 			w.breakGlass(func(g *approval.BreakGlassRequest) { g.Groups = nil })
-			want := "The break-glass request in slot erin does not count: "
+			want := "The break-glass request with key erin does not count: "
 			const command = ". To remove it: kubectl annotate release shop -n prod --overwrite break-glass.countersign.dev/erin-"
 			if !slices.ContainsFunc(rollout.Decide(w.observe()).Events, func(n effect.Event) bool {
 				return n.Warning && n.Reason == "BreakGlassIgnored" && strings.HasPrefix(n.Message, want) && strings.HasSuffix(n.Message, command)

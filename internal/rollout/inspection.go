@@ -105,7 +105,7 @@ func (i *inspection) findAmbiguousSteps() {
 func (i *inspection) warnOfHookSteps() {
 	for _, use := range i.in.Spec.Written.HookUses() {
 		if _, hasArrived := i.in.Spec.Hooks[use.JobRef.Name]; !hasArrived && use.JobRef.Optional {
-			i.out.Warn("The %s does not run for this candidate, because no Job %s has arrived", use, use.JobRef.Name).
+			i.out.Warn("The %s does not run for this candidate, because no Job %s was applied", use, use.JobRef.Name).
 				Advise("If the chart has such a Job, compare its name, and run the upgrade or the sync again")
 		}
 	}
@@ -120,18 +120,18 @@ func (i *inspection) warnOfHookSteps() {
 func (i *inspection) warnOfHooksAhead() {
 	i.out.WakeBy(i.in.Apply.SettlesAt)
 	if i.in.Apply.HooksAreAhead && i.in.Apply.SettlesAt.IsZero() {
-		i.out.Warn("A new hook has arrived, but the rest of its upgrade has not, so the hook does not run").
+		i.out.Warn("A new hook was applied, but the rest of its upgrade was not, so the hook does not run").
 			Advise("If that upgrade has failed, run it again")
 	}
 }
 
-// findRecreateFault finds what the webhook could not refuse, because the Release arrived before its Deployment.
+// findRecreateFault finds what the webhook could not deny, because the Release was created before its Deployment.
 func (i *inspection) findRecreateFault() {
 	for _, source := range i.in.BlueGreenSources() {
 		if i.in.RefusesRecreate(source) {
 			i.out.WakeBy(i.in.Now.Add(sourcePoll)) // no watch reports a Deployment that the operator has not paused
 			i.out.Block(v1alpha2.ReasonInvalidSpec,
-				"Deployment %s has the strategy Recreate, but blue/green runs two versions at once", source.Name).
+				"Deployment %s has the strategy Recreate, but blue/green runs two versions concurrently", source.Name).
 				Advise(findings.RecreateAdvice)
 		}
 	}
@@ -257,7 +257,7 @@ func (i *inspection) findImageFaults() {
 }
 
 // findSecurityFaults keeps Pods from starting that a policy does not allow. Admission
-// refuses them as well, but a policy may be newer than the spec.
+// denies them as well, but a policy may be newer than the spec.
 //
 //guard:i1
 func (i *inspection) findSecurityFaults() {
@@ -282,7 +282,7 @@ func (i *inspection) findConfigFaults() {
 	for _, c := range i.in.Config.Wanted {
 		if have := i.in.CopyOf(c); have != nil && have.Foreign {
 			i.out.WakeBy(i.in.Now.Add(world.PollInterval))
-			i.out.Block(v1alpha2.ReasonNameTaken, "%s %s does not belong to this Release, but has the name of the copy of %s",
+			i.out.Block(v1alpha2.ReasonNameTaken, "%s %s does not belong to this Release, but has the name of the snapshot of %s",
 				c.Kind, c.Copy, c.Name).
 				Advise("Delete it: kubectl delete %s %s -n %s", strings.ToLower(string(c.Kind)), c.Copy, i.in.Release.Namespace)
 		}

@@ -122,7 +122,7 @@ func TestIrreversible(t *testing.T) {
 			w.colors[green] = &color{}
 			w.run()
 			w.wantsTraffic(green)
-			w.wantsStalled(v1alpha2.ReasonIrreversible, "Somebody deleted the active Deployment")
+			w.wantsStalled(v1alpha2.ReasonIrreversible, "The active Deployment was deleted")
 		},
 		"there is no previous revision": func(t *testing.T) {
 			w := observing(t, irreversible)

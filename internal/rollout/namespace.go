@@ -40,8 +40,8 @@ func withoutUnprotectedPods(in *world.World, d effect.Decision) effect.Decision 
 	return d
 }
 
-// findNamespaceFaults keeps a candidate from using objects that nobody guarded. The revision hash and the names of
-// copies follow from the Release, so people can compute them before the namespace has its label.
+// findNamespaceFaults keeps a candidate from using objects that no admission policy protected. The revision hash and
+// the names of copies follow from the Release, so people can compute them before the namespace has its label.
 //
 //guard:i1
 func (i *inspection) findNamespaceFaults() {
@@ -60,7 +60,7 @@ func (i *inspection) findNamespaceFaults() {
 	case i.specIsActive():
 	case slices.Contains(untrusted, i.in.RevisionHash) || slices.ContainsFunc(i.in.Config.Wanted, hasUntrustedName):
 		i.out.Block(v1alpha2.ReasonNamespaceNotGoverned,
-			"Before Countersign protected namespace %s, somebody created objects with the labels or names of this revision",
+			"Objects with the labels or names of this revision were created before Countersign protected namespace %s",
 			owner.Namespace).
 			Advise("Delete the Release and create it again")
 	}

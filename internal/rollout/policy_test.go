@@ -350,7 +350,7 @@ func TestUnsatisfiablePolicies(t *testing.T) {
 			w.edit("v2")
 			w.run()
 			w.wantsCondition(v1alpha2.ConditionApproved, metav1.ConditionFalse, v1alpha2.ReasonUnsatisfiable)
-			w.wantsWaiting("more people who may approve: 3 approvals from bob or carol")
+			w.wantsWaiting("more eligible approvers: 3 approvals from bob or carol")
 			if m := w.condition(v1alpha2.ConditionApproved).Message; strings.Contains(m, "kubectl annotate") {
 				t.Errorf("it asks for votes that cannot help: %q", m)
 			}

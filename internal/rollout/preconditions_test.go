@@ -34,7 +34,7 @@ func (w *model) askTicketServer(run effect.CheckRun) world.CheckResult {
 	result := world.CheckResult{Stage: run.Stage, Name: run.Check.Name, Digest: run.Digest, Version: run.Version, State: w.tickets.says}
 	result.Answer = run.Result(&world.World{Operator: world.Operator{CheckResults: w.results}}).Answer
 	if result.State == v1alpha2.CheckInconclusive {
-		result.Message = "the server did not answer in time"
+		result.Message = "the server did not respond in time"
 		return result
 	}
 	result.Answer = world.Answer{Yes: result.State == v1alpha2.CheckPassed, Time: w.now, Shows: "CHG-1"}
@@ -99,7 +99,7 @@ func TestPreconditions(t *testing.T) {
 		"the candidate waits, and keeps its votes": func(t *testing.T) {
 			w := awaitingTicket(t)
 			w.wants(v1alpha2.PhaseAwaitingApproval)
-			w.wantsWaiting("a yes from precondition ticket")
+			w.wantsWaiting("precondition ticket to pass")
 			w.wantsCondition(v1alpha2.ConditionApproved, metav1.ConditionFalse, v1alpha2.ReasonPreconditionNotMet)
 			w.ticketSays(v1alpha2.CheckInconclusive)
 			w.pass(time.Hour) // longer than the progress deadline
@@ -123,7 +123,7 @@ func TestPreconditions(t *testing.T) {
 			w.policy(func(p *approval.Policy) { p.Rules, p.WithoutApproval = nil, true })
 			w.edit("v2")
 			w.run()
-			w.wantsWaiting("a yes from precondition ticket")
+			w.wantsWaiting("precondition ticket to pass")
 			w.ticketSays(v1alpha2.CheckPassed)
 			w.wantsTraffic(green)
 		},

@@ -251,7 +251,7 @@ func TestCanceledAgainAndAgain(t *testing.T) {
 	}
 	w.run()
 	w.wantsTraffic(blue)
-	w.wantsWaiting("the next try")
+	w.wantsWaiting("the next retry")
 	w.pass(10 * time.Second)
 	w.run()
 	w.wantsTraffic(green)

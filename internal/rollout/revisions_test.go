@@ -368,7 +368,7 @@ func TestRollbackToAStoredRevision(t *testing.T) {
 			w.askRollbackTo(target, "olga")
 			w.run()
 			w.wants(v1alpha2.PhaseAborted)
-			w.wantsStalled(v1alpha2.ReasonRollbackImpossible, "somebody deleted or changed")
+			w.wantsStalled(v1alpha2.ReasonRollbackImpossible, "a client deleted or changed")
 		},
 		"a foreign Deployment occupies the color": func(t *testing.T) {
 			w, target := replaced(t)
@@ -423,7 +423,7 @@ func TestRollbackToAStoredRevision(t *testing.T) {
 			w.askRollbackTo(target, "olga")
 			w.run()
 			w.wantsTraffic(blue)
-			w.wantsStalled(v1alpha2.ReasonRollbackImpossible, "a copy of a ConfigMap or Secret is gone, and the original has changed")
+			w.wantsStalled(v1alpha2.ReasonRollbackImpossible, "a ConfigMap or Secret snapshot is missing, and the original has changed")
 			w.config[settings] = "sha256:s1"
 			w.run()
 			w.wantsTraffic(green)

@@ -81,7 +81,7 @@ func TestTheActiveColorComesFirst(t *testing.T) {
 			w.pass(10 * time.Second)
 			w.wantsReplicas(blue, 2)
 			w.wantsWarning("shop-green", "scales Deployment shop-blue down")
-			w.wantsWaiting("room for the active Pods")
+			w.wantsWaiting("capacity for the active Pods")
 			w.pass(80 * time.Second)
 			w.wantsReplicas(blue, 0)
 			w.pass(120 * time.Second)

@@ -274,7 +274,7 @@ func TestOnlyFailuresOfTheRevisionCount(t *testing.T) {
 			w.release("v2")
 			w.pass(time.Hour)
 			w.wants(v1alpha2.PhaseTesting)
-			w.wantsStalled(v1alpha2.ReasonChecksUnreachable, "Check live gets no answer from the candidate")
+			w.wantsStalled(v1alpha2.ReasonChecksUnreachable, "Check live gets no response from the candidate")
 			w.sick[green] = world.WrongAnswer // its answer only matters with traffic
 			w.step()
 			w.step()

@@ -99,7 +99,7 @@ func TestStepsRunInOrder(t *testing.T) {
 			w.approve("bob")
 			w.pass(time.Hour) // longer than the progress deadline
 			w.wants(v1alpha2.PhaseRunningJobs)
-			w.wantsWaiting("step migrate to finish")
+			w.wantsWaiting("pre-promotion Job migrate to finish")
 			w.wantsCondition(v1alpha2.ConditionReconciling, metav1.ConditionTrue, v1alpha2.ReasonProgressing)
 			w.finish("migrate")
 			w.wantsSteps("migrate=Succeeded seed=Running", 2)
@@ -153,10 +153,10 @@ func TestStepsNeedTheOpenGate(t *testing.T) {
 			closes(w)
 			w.run()
 			w.pass(time.Minute)
-			w.wantsWaiting("step migrate to finish")
+			w.wantsWaiting("pre-promotion Job migrate to finish")
 			w.finish("migrate")
 			w.wantsSteps("migrate=Succeeded", 1)
-			w.wantsWaiting("steps that ran: migrate")
+			w.wantsWaiting("pre-promotion Jobs that ran: migrate")
 			w.wantsTraffic(blue)
 			if len(w.jobs) != 1 {
 				t.Errorf("there are the Jobs %v", w.jobs)
@@ -196,7 +196,7 @@ func TestStepsThatFail(t *testing.T) {
 				}
 			}
 			w.pass(3 * time.Hour)
-			w.wantsStalled(v1alpha2.ReasonStepFailed, "Its last log lines: password hunter2 is wrong")
+			w.wantsStalled(v1alpha2.ReasonJobFailed, "Its last log lines: password hunter2 is wrong")
 			w.wantsNotice(effect.EventStepFailed)
 			w.wantsSteps("migrate=Failed", 1)
 			w.wantsTraffic(blue)
@@ -208,13 +208,13 @@ func TestStepsThatFail(t *testing.T) {
 			w.run()
 			job.Done, job.Reason, job.Trouble = true, "DeadlineExceeded", ""
 			w.run()
-			w.wantsStalled(v1alpha2.ReasonStepFailed, "Step migrate did not finish within job.timeoutSeconds: its Pod cannot be scheduled")
+			w.wantsStalled(v1alpha2.ReasonJobFailed, "Pre-promotion Job migrate exceeded job.timeoutSeconds: its Pod cannot be scheduled")
 		},
 		"the Job disappears": func(t *testing.T) {
 			w := migrating(t)
 			clear(w.jobs)
 			w.run()
-			w.wantsStalled(v1alpha2.ReasonStepFailed, "result unknown")
+			w.wantsStalled(v1alpha2.ReasonJobFailed, "result unknown")
 			w.wantsSteps("migrate=Unknown", 1)
 		},
 		"the Job disappears before the operator has seen it run": func(t *testing.T) {
@@ -279,7 +279,7 @@ func TestStepsAndOtherChanges(t *testing.T) {
 		"the steps of a new candidate wait for the running one": func(t *testing.T) {
 			w := migrating(t)
 			w.release("v3")
-			w.wantsWaiting("step migrate of ")
+			w.wantsWaiting("pre-promotion Job migrate of ")
 			w.wantsSteps("migrate=Running", 1)
 			w.runningStep().Done = true // its failure does not halt the new candidate
 			w.run()
@@ -320,7 +320,7 @@ func TestStepsAndOtherChanges(t *testing.T) {
 			w := migrating(t)
 			w.rel.DeletionTimestamp = &metav1.Time{Time: w.now}
 			w.pass(time.Minute)
-			if w.wantsWaiting("step migrate to finish"); len(w.rel.Finalizers) == 0 {
+			if w.wantsWaiting("pre-promotion Job migrate to finish"); len(w.rel.Finalizers) == 0 {
 				t.Error("the finalizer is gone")
 			}
 			w.finish("migrate")
@@ -495,7 +495,7 @@ func TestAStepWhosePodWasDeletedRunsAgain(t *testing.T) {
 				evict(w)
 			}
 			w.wantsSteps("migrate=Unknown", effect.MaxJobRuns)
-			w.wantsStalled(v1alpha2.ReasonStepFailed, "deleted or evicted")
+			w.wantsStalled(v1alpha2.ReasonJobFailed, "deleted or evicted")
 		},
 	})
 }
@@ -504,7 +504,7 @@ func TestTheRolloutFailsAfterAFailedStep(t *testing.T) {
 	w := migrating(t, withAdopted)
 	w.runningStep().Done = true
 	w.run()
-	w.wantsStalled(v1alpha2.ReasonStepFailed, "migrate")
+	w.wantsStalled(v1alpha2.ReasonJobFailed, "migrate")
 	if shown := w.shown["shop"]; shown.Rollout != mirror.Failed {
 		t.Errorf("the Deployment shows %+v", shown)
 	}

@@ -10,7 +10,7 @@ import (
 	"github.com/countersign/countersign/internal/rollout/world"
 )
 
-// PlanTrial returns the run with which the owner of a CheckTemplate tries it. The run asks about the candidate, or else about the
+// PlanTrial returns the run with which the owner of a CheckTemplate tries it. The run queries the candidate, or else the
 // active revision. problem says why there is no run.
 func PlanTrial(in *world.World, template *v1alpha2.CheckTemplate) (run effect.CheckRun, problem string) {
 	run.Check = template.AsPrecondition()

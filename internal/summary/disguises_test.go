@@ -93,9 +93,9 @@ func TestANewNameHidesNoPrivilege(t *testing.T) {
 func TestWhatTheApprovalDoesNotFixIsAWarningEachTime(t *testing.T) {
 	for want, change := range map[string]func(shop){
 		"Has no digest for image registry.example.com/shop:1.5": func(s shop) { s.Images = nil },
-		"Lets a trusted program change Secret db":               func(s shop) { s.Config[1].Rotates = true },
+		"Lets trusted automation change Secret db":              func(s shop) { s.Config[1].Rotates = true },
 		"Causes downtime: all Pods of mail":                     func(s shop) { s.Workloads[1].UpdateStrategy.Type = "Recreate" },
-		"Lets people change Secret db": func(s shop) {
+		"Lets users change Secret db": func(s shop) {
 			s.Spec.Config = &v1alpha2.ConfigSpec{Live: []v1alpha2.ConfigRef{{Kind: v1alpha2.Secret, Name: "db"}}}
 		},
 	} {

@@ -22,7 +22,7 @@ func (n placeNames) ofSection(section revision.Section) string {
 		}
 		return "workload " + section.Object
 	case revision.SectionStep:
-		return "step " + section.Object
+		return "Job " + section.Object
 	case revision.SectionParameters, revision.SectionChecks:
 		return "the Release"
 	}

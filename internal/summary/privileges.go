@@ -154,7 +154,7 @@ var strictValues = map[string]jsondiff.Value{
 	"type":                         `"RuntimeDefault"`,
 }
 
-// widensPrivileges reports whether a field can give a Pod more rights. In doubt, it does.
+// widensPrivileges reports whether a field can give a Pod more privileges. In doubt, it does.
 //
 //guard:i1
 func (f field) widensPrivileges() bool {

@@ -78,7 +78,7 @@ func blocksOf(change *Change) (blocks []block) {
 	return blocks
 }
 
-// Rows returns the short list. If it has no room for everything, its last Row says so, and so does LeftOut.
+// Rows returns the short list. If not everything fits, its last Row says so, and so does LeftOut.
 func (s Summary) Rows() []Row {
 	rows, _ := shortList(s.Changes)
 	return rows

@@ -1,7 +1,7 @@
 // Copyright The Countersign Authors.
 // SPDX-License-Identifier: Apache-2.0
 
-// Package summary tells an approver in a few lines what a revision changes. The web page, the plugin, the chat message and
+// Package summary tells an approver in a few lines what a revision changes. The web UI, the plugin, the chat message and
 // the report for auditors all begin with these lines:
 //
 //	shop 1.4 → 1.5
@@ -40,7 +40,7 @@ type Summary struct {
 	Warnings []string `json:"warnings,omitempty"`
 	// LeftOut is a sentence that says how much Rows leaves out. It is empty if Rows has all changes.
 	LeftOut string `json:"leftOut,omitempty"`
-	// Answers are in the order in which people ask.
+	// Answers are in the order in which approvers ask.
 	Answers []Answer `json:"answers"`
 	// Changes has everything that differs.
 	Changes []Change `json:"changes,omitempty"`
@@ -52,7 +52,7 @@ type Answer struct {
 	Text     string `json:"text"`
 }
 
-// Facts are what people know about a revision, apart from its content.
+// Facts are what is known about a revision, apart from its content.
 type Facts struct {
 	// BadNews comes before all other warnings.
 	BadNews []string
@@ -72,7 +72,7 @@ type Facts struct {
 	RequiredObjects []v1alpha2.RequiredObject
 	// UnmanagedWorkloads is status.unmanagedWorkloads.
 	UnmanagedWorkloads []v1alpha2.UnmanagedWorkloadStatus
-	// Preconditions are the answers of other systems.
+	// Preconditions are the results from external systems.
 	Preconditions []v1alpha2.PreconditionStatus
 	// Decision says who has agreed, and who still must.
 	Decision string
@@ -214,12 +214,12 @@ func FactsOf(status *v1alpha2.ReleaseStatus) Facts {
 	case candidate.Halted != nil || candidate.VetoTime != nil:
 		facts.Untested = "It was stopped"
 	default:
-		facts.Untested = "The tests are still running"
+		facts.Untested = "The checks are still running"
 	}
 	return facts
 }
 
-// maxNames is how many names an answer has. Authors decide how long the lists are, and a phone has little room.
+// maxNames is how many names an answer has. Authors decide how long the lists are, and a phone screen is small.
 const maxNames = 3
 
 func describeVotes(status *v1alpha2.ReleaseStatus) string {
@@ -239,7 +239,7 @@ func describeVotes(status *v1alpha2.ReleaseStatus) string {
 		sentences = append(sentences, "Approved by "+wording.Few(approvers, maxNames))
 	}
 	if status.Candidate.Halted != nil {
-		return strings.Join(append(sentences, "It is halted, so nobody can vote"), ". ")
+		return strings.Join(append(sentences, "It is halted, so voting is closed"), ". ")
 	}
 
 	others := status.Blockers.OtherThan(v1alpha2.ReasonAwaitingApproval)
@@ -251,7 +251,7 @@ func describeVotes(status *v1alpha2.ReleaseStatus) string {
 	} else if len(others) > 0 {
 		sentences = append(sentences, "It waits for "+DescribeBlockers(others))
 	}
-	return cmp.Or(strings.Join(sentences, ". "), "No further vote is needed")
+	return cmp.Or(strings.Join(sentences, ". "), "No further approval is needed")
 }
 
 // DescribeBlockers completes the words "waits for", such as "step migrate, then the Pods of green".
@@ -296,7 +296,7 @@ func (f Facts) describeReason() string {
 	return text
 }
 
-// Quote marks a text as the words of a person. The text cannot end the quotation early, and continue as if Countersign wrote it.
+// Quote marks a text as user-supplied. The text cannot end the quotation early, and continue as if Countersign wrote it.
 func Quote(text string) string {
 	return "“" + strings.NewReplacer("“", "'", "”", "'", `"`, "'").Replace(text) + "”"
 }
@@ -385,14 +385,14 @@ func describeReinstatement(after *revision.Revision, hasEarlierRevision bool) st
 	checks := cmp.Or(after.ResolvedSpec().Checks, &v1alpha2.Checks{})
 	answer := "Yes. " + DescribeAutomaticRollback(after.Spec.ObservationSeconds, checks.PostPromotion)
 	if after.Spec.ObservationSeconds == 0 {
-		answer = "Yes, but only by hand"
+		answer = "Yes, but only manually"
 	}
 	var steps []string
 	for _, step := range after.Steps() {
 		steps = append(steps, step.Name)
 	}
 	if len(steps) > 0 {
-		answer += ". A rollback does not undo " + nameFew("step", steps)
+		answer += ". A rollback does not undo " + nameFew("Job", steps)
 	}
 	return answer
 }

@@ -100,7 +100,7 @@ func TestAnOrdinaryReleaseHasNoWarning(t *testing.T) {
 		s.Workloads[0].Template.Labels = map[string]string{"helm.sh/chart": "shop-1.5"}
 	})
 	want := []string{
-		"image shop (in workload shop, workload mail, step migrate): 1.4 → 1.5",
+		"image shop (in workload shop, workload mail, Job migrate): 1.4 → 1.5",
 		"application.yaml (line 2, shipping): freeFrom: 50 → freeFrom: 35",
 		"Secret db: changed: password",
 		"WISHLIST (in workload shop): new: on",
@@ -112,7 +112,7 @@ func TestAnOrdinaryReleaseHasNoWarning(t *testing.T) {
 	if s.Title != "shop 1.4 → 1.5" || s.Answers[0].Text != "1 image, 2 settings, 1 Secret, 1 label" {
 		t.Errorf("it begins with %q and %q", s.Title, s.Answers[0].Text)
 	}
-	if undo := s.Answers[4].Text; !strings.Contains(undo, "within 10 minutes") || !strings.Contains(undo, "does not undo the step migrate") {
+	if undo := s.Answers[4].Text; !strings.Contains(undo, "within 10 minutes") || !strings.Contains(undo, "does not undo the Job migrate") {
 		t.Errorf("about a rollback, it says %q", undo)
 	}
 	if got := strings.Join(linesOf(s.RowsWithoutValues()), "\n"); strings.Contains(got, "35") || !strings.Contains(got, "1.4 → 1.5") {
@@ -148,16 +148,16 @@ func TestWarnings(t *testing.T) {
 			source := corev1.VolumeSource{HostPath: &corev1.HostPathVolumeSource{Path: "/"}}
 			s.pod().Volumes = append(s.pod().Volumes, corev1.Volume{Name: "node", VolumeSource: source})
 		},
-		"Runs the new step purge before the switch. A rollback does not undo it": func(s shop) {
+		"Runs the new Job purge before the switch. A rollback does not undo it": func(s shop) {
 			s.Spec.PrePromotionJobs = append(s.Spec.PrePromotionJobs, v1alpha2.PrePromotionJob{Name: "purge", Args: []string{"purge"}})
 		},
-		"Changes the step migrate, which runs before the switch. A rollback does not undo it": func(s shop) { s.Spec.PrePromotionJobs[0].Args[0] = "drop" },
+		"Changes the Job migrate, which runs before the switch. A rollback does not undo it": func(s shop) { s.Spec.PrePromotionJobs[0].Args[0] = "drop" },
 		"Removes the check live": func(s shop) { s.Spec.Checks = nil },
 		"Changes the check live": func(s shop) { s.Spec.Checks.PostPromotion[0].HTTP.Path = "/" },
 		"Removes or replaces the readiness probe of container app (in workload shop)": func(s shop) { s.app().ReadinessProbe = nil },
-		"Is watched for only 1 second instead of 10 minutes":                          func(s shop) { s.Spec.ObservationSeconds = 1 },
+		"Is observed for only 1 second instead of 10 minutes":                         func(s shop) { s.Spec.ObservationSeconds = 1 },
 		"Is marked as irreversible, so there is no automatic rollback":                func(s shop) { s.Spec.Irreversible = true },
-		"Lets people change Secret db without an approval": func(s shop) {
+		"Lets users change Secret db without an approval": func(s shop) {
 			s.Spec.Config = &v1alpha2.ConfigSpec{Live: []v1alpha2.ConfigRef{{Kind: v1alpha2.Secret, Name: "db"}}}
 		},
 		"Removes workload mail": func(s shop) { s.Workloads = s.Workloads[:1] },

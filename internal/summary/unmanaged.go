@@ -9,7 +9,7 @@ import (
 	"github.com/countersign/countersign/internal/workload/rulekinds"
 )
 
-// unmanagedWorkloadPhrases complete a sentence that begins with the workload. Nobody needs a warning about the other states.
+// unmanagedWorkloadPhrases complete a sentence that begins with the workload. The other states need no warning.
 var unmanagedWorkloadPhrases = map[v1alpha2.UnmanagedWorkloadState]string{
 	v1alpha2.WorkloadChanged: "has changed since the last promotion, and does not wait for this approval",
 	v1alpha2.WorkloadAdded:   "is new since the last promotion, and does not wait for this approval",

@@ -22,7 +22,7 @@ var (
 	longCommit = regexp.MustCompile(`^((?:[a-z]+-)?[0-9a-f]{7})[0-9a-f]{13,}$`)
 )
 
-// NameVersion returns what people call a revision: the tag of its image, or else its number. The name has to work in a sentence, so
+// NameVersion returns a revision's display name: the tag of its image, or else its number. The name has to work in a sentence, so
 // the tags 1 and latest become "version 1" and "latest (revision 7)".
 func NameVersion(version string, number int64) string {
 	switch {
@@ -40,7 +40,7 @@ func NameVersion(version string, number int64) string {
 // InColumn shortens the name of a version for a place whose heading already says that it is one.
 func InColumn(name string) string { return strings.TrimPrefix(name, "version ") }
 
-// Versions names the revisions of a Release so that people can tell them apart. If only a setting has changed, two revisions
+// Versions names the revisions of a Release so that users can tell them apart. If only a setting has changed, two revisions
 // have the same tag, and their names are like "1.4 (revision 7)". A name is empty if the status lacks that revision.
 type Versions struct{ Active, Previous, Candidate, RolledBack string }
 

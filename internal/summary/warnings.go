@@ -173,7 +173,7 @@ func (w *warnings) podsOf(r *revision.Revision) (pods []pod) {
 	}
 	for _, step := range r.Steps() {
 		if template, err := step.Job.PodTemplate(); err == nil && !step.IsCommand() {
-			pods = append(pods, pod{"step " + step.Name, template})
+			pods = append(pods, pod{"Job " + step.Name, template})
 		}
 	}
 	checks := cmp.Or(r.Spec.Checks, &v1alpha2.Checks{})
@@ -231,7 +231,7 @@ func (w *warnings) compareSafetyNet(before, after *revision.Revision) {
 		w.add(application, "Is marked as irreversible, so there is no automatic rollback")
 	}
 	if seconds := after.Spec.ObservationSeconds; seconds < before.Spec.ObservationSeconds {
-		w.add(application, "Is watched for only %s instead of %s",
+		w.add(application, "Is observed for only %s instead of %s",
 			wording.Seconds(seconds), wording.Seconds(before.Spec.ObservationSeconds))
 	}
 }
@@ -247,16 +247,16 @@ func (w *warnings) findWhatCanChange(r *revision.Revision) {
 	}
 	_, live := configcopy.Split(r.ResolvedSpec())
 	for _, ref := range live {
-		w.add(application, "Lets people change %s %s without an approval", ref.Kind, ref.Name)
+		w.add(application, "Lets users change %s %s without an approval", ref.Kind, ref.Name)
 	}
 	for _, config := range r.Config {
 		if config.Rotates {
-			w.add(application, "Lets a trusted program change Secret %s without an approval", config.Name)
+			w.add(application, "Lets trusted automation change Secret %s without an approval", config.Name)
 		}
 	}
 }
 
-// A Pod does not say which data it has read at its start. So somebody can edit a ConfigMap, add the Release, and have that edit count as
+// A Pod does not say which data it has read at its start. So an author can edit a ConfigMap, add the Release, and have that edit count as
 // the running version. doubtAdoptedConfig sends the approvers to the whole data.
 //
 //guard:i1

@@ -28,28 +28,28 @@ var longBuckets = []float64{1, 5, 15, 60, 300, 900, 3600, 4 * 3600, 24 * 3600, 7
 var (
 	phaseGauge = prometheus.NewGaugeVec(prometheus.GaugeOpts{
 		Name: "countersign_release_phase",
-		Help: "1 for the current phase of a Release. Other phases have no series. " +
-			"To see what the Release waits for: kubectl get release NAME -n NAMESPACE",
+		Help: "1 for the current phase of a Release. Other phases have no series. To see its blockers: kubectl get release NAME -n " +
+			"NAMESPACE",
 	}, []string{"namespace", "name", "phase"})
 	versionGauge = prometheus.NewGaugeVec(prometheus.GaugeOpts{
 		Name: "countersign_release_active_info",
-		Help: "1 for the version that users get, with the number of its revision and the image of its first container. " +
-			"To see who approved it: kubectl countersign history NAME -n NAMESPACE",
+		Help: "1 for the active version, with its revision number and the image of its first container. To see who approved it: kubectl " +
+			"countersign history NAME -n NAMESPACE",
 	}, []string{"namespace", "name", "revision", "image"})
 	stalledGauge = prometheus.NewGaugeVec(prometheus.GaugeOpts{
 		Name: "countersign_release_stalled",
-		Help: "1 while a Release cannot continue until somebody acts. The label reason is that of its condition Stalled. " +
-			"The message of the condition says what to do: kubectl describe release NAME -n NAMESPACE",
+		Help: "1 while a Release cannot continue without manual action. The label reason comes from its Stalled condition, whose message " +
+			"says what to do: kubectl describe release NAME -n NAMESPACE",
 	}, []string{"namespace", "name", "reason"})
 	waitingSinceGauge = prometheus.NewGaugeVec(prometheus.GaugeOpts{
 		Name: "countersign_approval_waiting_since_timestamp_seconds",
-		Help: "Time when a tested candidate started to wait for its promotion. Remind the approvers who have not voted. " +
-			"To see who is missing: kubectl get release NAME -n NAMESPACE",
+		Help: "Time when a tested candidate started to wait for its promotion. Remind the approvers who have not responded. To see who " +
+			"is missing: kubectl get release NAME -n NAMESPACE",
 	}, []string{"namespace", "name"})
 	overdueReviewsGauge = prometheus.NewGaugeVec(prometheus.GaugeOpts{
 		Name: "countersign_review_overdue",
-		Help: "Uses of break-glass whose review is overdue. " +
-			"status.breakGlassReviews of the Release lists them, with the people who cannot review them.",
+		Help: "Uses of break-glass whose review is overdue. status.breakGlassReviews of the Release lists them, with the users who " +
+			"cannot review them.",
 	}, []string{"namespace", "name"})
 	outdatedSecretsGauge = prometheus.NewGaugeVec(prometheus.GaugeOpts{
 		Name: "countersign_outdated_secrets",
@@ -58,16 +58,16 @@ var (
 	}, []string{"namespace", "name"})
 	missingObjectsGauge = prometheus.NewGaugeVec(prometheus.GaugeOpts{
 		Name: "countersign_missing_objects",
-		Help: "Deleted objects without which the active or the previous revision cannot start a Pod. " +
-			"status.requiredObjects lists them. Create them again, unless somebody deleted them on purpose.",
+		Help: "Deleted objects without which the active or the previous revision cannot start a Pod. status.requiredObjects lists them. " +
+			"Create them again, unless they were deleted on purpose.",
 	}, []string{"namespace", "name"})
 	transitions = prometheus.NewCounterVec(prometheus.CounterOpts{
 		Name: "countersign_phase_transitions_total",
-		Help: "Phase changes of all Releases. If many go to Failed, candidates keep failing: look at their templates.",
+		Help: "Phase transitions of all Releases. If many go to Failed, candidates keep failing: check their templates.",
 	}, []string{"from", "to"})
 	phaseDurations = prometheus.NewHistogramVec(prometheus.HistogramOpts{
 		Name:    "countersign_phase_duration_seconds",
-		Help:    "Time that revisions spent in a phase. If Preparing or Testing take long, look at images, probes and checks.",
+		Help:    "Time that revisions spent in a phase. If Preparing or Testing take long, check images, probes and checks.",
 		Buckets: longBuckets,
 	}, []string{"phase"})
 	approvalWaits = prometheus.NewHistogramVec(prometheus.HistogramOpts{
@@ -78,15 +78,14 @@ var (
 	}, []string{"outcome"})
 	switchDurations = prometheus.NewHistogramVec(prometheus.HistogramOpts{
 		Name: "countersign_switch_duration_seconds",
-		Help: "Time from the decision to switch until all Services select the target (patch), " +
-			"and until all their endpoints belong to it (settle). " +
-			"If it is long, look at the load of the API server and of the cluster's controllers.",
+		Help: "Time from the decision to switch until all Services select the target (patch), and until all their endpoints belong to it " +
+			"(settle). If it is long, check the load of the API server and of the cluster's controllers.",
 		Buckets: []float64{.005, .01, .02, .04, .08, .16, .32, .64, 1.3, 2.5, 5, 10, 30},
 	}, []string{"reason", "step"})
 	rollbacks = prometheus.NewCounterVec(prometheus.CounterOpts{
 		Name: "countersign_rollbacks_total",
-		Help: "Rollbacks, by trigger: the revision failed (failure) or somebody requested it (request). " +
-			"For the cause, see the event RolledBack of the Release.",
+		Help: "Rollbacks, by trigger: the revision failed (failure) or a user requested it (request). For the cause, see the event " +
+			"RolledBack of the Release.",
 	}, []string{"namespace", "name", "trigger"})
 	breakGlass = prometheus.NewCounter(prometheus.CounterOpts{
 		Name: "countersign_break_glass_total",
@@ -95,13 +94,13 @@ var (
 	})
 	votes = prometheus.NewCounterVec(prometheus.CounterOpts{
 		Name: "countersign_votes_total",
-		Help: "Votes, by whether they count. If many do not count, see status.votes of the Release for the reasons.",
+		Help: "Approvals and rejections, by whether they count. If many do not count, see status.votes of the Release for the reasons.",
 	}, []string{"counted"})
 	conflicts = prometheus.NewCounter(prometheus.CounterOpts{
 		Name: "countersign_conflicts_total",
-		Help: "Writes that the API server refused because the object had changed. The operator then decides again. " +
-			"If there are many, find out what else writes the same objects: " +
-			"kubectl get release NAME -n NAMESPACE -o yaml --show-managed-fields",
+		Help: "Write conflicts: the API server rejected a write because the object had changed. The operator then reconciles again. If " +
+			"there are many, find out what else writes the same objects: kubectl get release NAME -n NAMESPACE -o yaml " +
+			"--show-managed-fields",
 	})
 )
 

@@ -130,8 +130,8 @@ func endSpan(span trace.Span, p revisionPhase) {
 	span.End(trace.WithTimestamp(p.to))
 }
 
-// addSpanEvents adds the votes or the results of checks to a span. It does not include the names of
-// voters, because these must not leave the cluster.
+// addSpanEvents adds the votes or the results of checks to a span. It does not include the names of the users
+// who voted, because these must not leave the cluster.
 func addSpanEvents(span trace.Span, p revisionPhase, rel *v1alpha2.Release, before *v1alpha2.ReleaseStatus) {
 	if p.phase == v1alpha2.PhaseAwaitingApproval {
 		for _, v := range rel.Status.Votes {

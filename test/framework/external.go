@@ -92,7 +92,7 @@ func InstallOnExternalCluster(t T) *Cluster {
 	c.Install(t, InstallOptions{Helm: &HelmOptions{
 		ImageTag: fmt.Sprint("e2e-", time.Now().Unix()), // a new tag replaces the Pods of the last run
 		Args: []string{
-			"--set", "platform=certificates,firstPolicy.create=false",
+			"--set", "platform=certificates,firstPolicy.enabled=false",
 			"--set-string", "commonLabels." + ownerLabel + "=true",
 		},
 	}})

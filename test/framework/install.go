@@ -36,7 +36,7 @@ const (
 	// ImageRepository is the operator's image in config/manager and in the chart.
 	ImageRepository = "countersign.local/operator"
 
-	defaultImageTag = "v1"
+	defaultImageTag = v1alpha2.Version
 )
 
 // InstallOptions configure [Cluster.Install]. By default, it applies config/default if the cluster runs containers, and

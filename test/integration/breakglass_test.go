@@ -205,7 +205,7 @@ func TestBreakGlassByTwoPeople(t *testing.T) {
 	digest := s.Await(t, "the policy refuses the candidate", func(r *v1alpha2.Release) bool {
 		c := r.Status.Candidate
 		return c != nil && c.TestTime != nil && c.ObservedGeneration == r.Generation && strings.Contains(framework.Describe(r),
-			"refuses unknown authors")
+			"denies unknown authors")
 	}).Status.Candidate.Digest
 	request := func(who, warning string) {
 		t.Helper()
@@ -222,7 +222,7 @@ func TestBreakGlassByTwoPeople(t *testing.T) {
 		return strings.Contains(r.Status.WaitingFor, "a second person to request break-glass")
 	})
 	s.neverMoves(t, "blue")
-	request("alice", "nobody can review this break-glass")
+	request("alice", "no user can review this break-glass")
 
 	rel := s.AwaitActive(t, digest)
 	pending := rel.Status.BreakGlassReviews[0]

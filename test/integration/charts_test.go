@@ -172,7 +172,7 @@ func TestAStepAsACommandFollowsTheImageAndBlocksNoRollback(t *testing.T) {
 
 func TestInitContainersBeforeTheApprovalGetAWarning(t *testing.T) {
 	exclusivePool.join(t)
-	const says = "Init container migrate runs before people approve"
+	const says = "Init container migrate runs before a candidate is approved"
 	s, heard := openRunningChart(t), &warnings{}
 	migrates := func(version string) *unstructured.Unstructured {
 		o := s.web(t, version, "settings-red")

@@ -128,7 +128,7 @@ func TestCodeReviews(t *testing.T) {
 		r.awaitVerdict(t, v1alpha2.ReasonRejected, "rejected by")
 		r.patchPolicy(t, fieldsOf{"changeFreeze": nil})
 		merge(t)
-		waits(t, "somebody vetoed an earlier candidate")
+		waits(t, "an earlier candidate was vetoed")
 		withdrawal := fmt.Appendf(nil, `{"metadata":{"annotations":{%q:null}}}`, v1alpha2.VotePrefix+"alice")
 		if _, err := r.people["alice"].resource("releases", r.Namespace).Patch(framework.Context(), shopName, types.MergePatchType, withdrawal, metav1.PatchOptions{}); err != nil {
 			t.Fatal(err)

@@ -70,7 +70,7 @@ func configRules() []rule {
 	const release = "countersign.dev/release"
 	return []rule{{
 		policy: configPolicy, row: "sec/11",
-		says: ", a copy that ",
+		says: ", a snapshot that ",
 		refused: []attempt{
 			{row: "sec/11 sec/13", what: "the label of a copy removed", who: "dev", on: "configmaps/" + copyName, change: label(release, "")},
 			{what: "a copy moved to another Release", who: "dev", on: "secrets/" + copyName, change: label(release, "other")},

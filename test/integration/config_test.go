@@ -196,7 +196,7 @@ func (s *shop) copiesStay(t *testing.T) {
 		}
 		for _, verb := range deleteVerbs {
 			framework.ExpectDenied(t, verb, deleteBy(framework.Context(), s.people["bot"].of(o), verb, o.GetName(), metav1.DeleteOptions{}),
-				"a copy that the Pods of Release shop use")
+				"a snapshot that the Pods of Release shop use")
 		}
 	}
 }

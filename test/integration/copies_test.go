@@ -126,7 +126,7 @@ func ofDryRun(t *testing.T, got *unstructured.Unstructured) {
 		t.Fatalf("the receipt is %q", parts)
 	}
 	if statement := opened(t, parts[3]); !strings.Contains(statement, `"dryRun":true`) || !strings.Contains(statement, email("alice")) {
-		t.Errorf("the receipt says %s", statement)
+		t.Errorf("the signature says %s", statement)
 	}
 }
 

@@ -187,12 +187,12 @@ func TestJobsThatCannotBeSteps(t *testing.T) {
 
 	s.Apply(t, "dev", s.hookJob("seed", image, fieldsOf{"helm.sh/hook": "post-install"}))
 	namesSeed := set("spec.prePromotionJobs", []any{fieldsOf{"name": "seed", "jobRef": fieldsOf{"name": "seed"}}})
-	s.awaitDenial(t, "dev", s.manifest(t, "v1", namesSeed), "Job seed is no hook for upgrades", "helm.sh/hook")
+	s.awaitDenial(t, "dev", s.manifest(t, "v1", namesSeed), "Job seed is not an upgrade hook", "helm.sh/hook")
 
 	s.Apply(t, "dev", s.manifest(t, "v1", withHookStep))
 	s.Await(t, "the status names the missing Job", waitsForJob("migrate-*"))
 	for says, annotations := range map[string]fieldsOf{
-		"is no hook for upgrades":  {"helm.sh/hook": "post-install"},
+		"is not an upgrade hook":   {"helm.sh/hook": "post-install"},
 		"only after the promotion": {"argocd.argoproj.io/hook": "PostSync"},
 	} {
 		framework.ExpectDenied(t, fmt.Sprint("a Job with ", annotations), s.TryApply(t, "dev", s.hookJob("migrate-1", image, annotations)), says)
@@ -207,7 +207,7 @@ func TestJobsThatCannotBeSteps(t *testing.T) {
 	s.Apply(t, "dev", s.hookJob("migrate-back", image, fieldsOf{"helm.sh/hook": "pre-rollback"}))
 
 	s.Apply(t, "dev", s.hookJob("migrate-2", image, fieldsOf{"helm.sh/hook": "post-upgrade"}))
-	s.Await(t, "the status says when the step runs", hasWarning("as a step it runs before the switch"))
+	s.Await(t, "the status says when the step runs", hasWarning("as a pre-promotion Job it runs before the switch"))
 
 	forged := fieldsOf{v1alpha2.ConfigAuthorsAnnotation: "v1 " + email("alice") + " envelope"}
 	framework.ExpectDenied(t, "a receipt in the name of another user", s.TryApply(t, "dev", s.hookJob("seed", image, forged)),
@@ -352,7 +352,7 @@ func TestAFirstInstallationWithAHookAndTagsUnderARefusal(t *testing.T) {
 
 	// The tool would wait for this hook until it gives up.
 	onlyOnce := s.hookJob("seed", "countersign.local/migrations:v1", fieldsOf{"helm.sh/hook": "pre-install"})
-	framework.ExpectDenied(t, "a hook that neither the policy nor a step runs", s.TryApply(t, "dev", onlyOnce), "refuses its Pods",
+	framework.ExpectDenied(t, "a hook that neither the policy nor a step runs", s.TryApply(t, "dev", onlyOnce), "denies its Pods",
 		"Add pre-upgrade")
 
 	if s.runHook(t, "v1") {
@@ -429,6 +429,6 @@ func TestAdoptionUnderARefusal(t *testing.T) {
 	s.regulate(t, until(3*time.Second))
 	s.awaitRefusal(t, running)
 	s.Await(t, "the policy refuses the unknown author again", func(r *v1alpha2.Release) bool {
-		return r.Status.Candidate.AdoptionDeadline == nil && strings.Contains(framework.Describe(r), "refuses unknown authors")
+		return r.Status.Candidate.AdoptionDeadline == nil && strings.Contains(framework.Describe(r), "denies unknown authors")
 	})
 }

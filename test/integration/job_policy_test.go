@@ -61,7 +61,7 @@ func jobRules() []rule {
 	noApply := []string{"server-side apply"}
 	return []rule{{
 		policy: jobPolicy, row: "sec/22",
-		says: " mark the checks and steps of a Release",
+		says: " mark the Jobs of a Release",
 		refused: []attempt{
 			{what: "the status Succeeded", who: "dev", on: "jobs/shop-e2e/status", change: succeeded, not: noApply},
 			{what: "the status Succeeded, by an admin", who: "admin", on: "jobs/shop-e2e/status", change: succeeded, not: noApply},

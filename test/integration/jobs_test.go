@@ -84,7 +84,7 @@ func (s *shop) jobIsRetried(t *testing.T) {
 	first := s.check(t).Job
 	t.Run("sec/22 only the operator deletes it", func(t *testing.T) {
 		framework.ExpectDenied(t, "the bot", s.people["bot"].resource("jobs", s.Namespace).Delete(framework.Context(), first.Name,
-			metav1.DeleteOptions{}), "'"+jobPolicy+"'", "mark the checks and steps of a Release")
+			metav1.DeleteOptions{}), "'"+jobPolicy+"'", "mark the Jobs of a Release")
 	})
 	background := metav1.DeletePropagationBackground
 	collector := s.impersonating(t, "admin", rest.ImpersonationConfig{

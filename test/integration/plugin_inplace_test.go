@@ -61,7 +61,7 @@ func TestPluginShowsParts(t *testing.T) {
 	const migrate = `[{name: migrate, job: {template: {spec: {containers: [{name: app, image: "countersign.local/demoapp:v2"}]}}}}]`
 	apply(strings.NewReplacer("VERSION", "v2", "SCHEDULE", "0 0 2 1 *", "STEPS", migrate).Replace(partsForPlugin))
 	p.says(t, "dev", true, words("wait shop --for tested --timeout 2m"))
-	p.says(t, "alice", true, words("diff shop"), "(in workload shop): v1 → v2", "(in CronJob shop-invoices): 0 0 1 1 * → 0 0 2 1 *", "Runs the new step migrate", "Verified: these")
+	p.says(t, "alice", true, words("diff shop"), "(in workload shop): v1 → v2", "(in CronJob shop-invoices): 0 0 1 1 * → 0 0 2 1 *", "Runs the new Job migrate", "Verified: these")
 }
 
 // reading makes the first container of a Release read a ConfigMap.
@@ -85,8 +85,8 @@ func TestDiffShowsTheStepsOfItsDigest(t *testing.T) {
 	p.Apply(t, "dev", reading("missing", p.manifest(t, "v1", step("harmless"),
 		set("spec.services", []any{fieldsOf{"name": "shop"}, fieldsOf{"name": "metrics"}}))))
 	p.Await(t, "the operator has seen the spec", func(r *v1alpha2.Release) bool { return r.Status.ObservedGeneration == r.Generation })
-	out := p.says(t, "alice", true, words("diff shop"), digest, "Somebody has changed the spec, so nobody can approve", "Runs the new step dangerous", "registry/dangerous:v1")
-	if status := p.says(t, "alice", true, words("status shop -o wide")); strings.Contains(out, "harmless") || strings.Contains(status, "Step harmless") {
+	out := p.says(t, "alice", true, words("diff shop"), digest, "The spec has changed, so this candidate cannot be approved", "Runs the new Job dangerous", "registry/dangerous:v1")
+	if status := p.says(t, "alice", true, words("status shop -o wide")); strings.Contains(out, "harmless") || strings.Contains(status, "Job harmless") {
 		t.Errorf("the plugin shows a step of the newer spec:\n%s", out)
 	}
 	p.says(t, "alice", false, words("approve shop --digest "+digest), "is newer than the digest")

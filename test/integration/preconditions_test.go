@@ -40,7 +40,7 @@ func TestBadInputForAnAPI(t *testing.T) {
 		{"spec.api.body", "${tikket}", "unknown placeholder"},
 		{"spec.api.url", "https://${namespace}.example.com/", "placeholders only in the path"},
 		{"spec.api.url", "https://example.com${ticket}", "placeholders only in the path"},
-		{"spec.api.url", "https://user:password@example.com/", "a login into headersFrom"},
+		{"spec.api.url", "https://user:password@example.com/", "credentials into headersFrom"},
 	} {
 		_, err := s.admin.resource("checktemplates", "").Create(framework.Context(), s.apiTemplate(set(tc.field, tc.value)),
 			metav1.CreateOptions{})
@@ -80,7 +80,7 @@ func TestAPreconditionWithoutAnAnswerOnlyDelays(t *testing.T) {
 	s.Approve(t, "alice", digest)
 	s.Approve(t, "bob", digest)
 	s.Await(t, "the status says why the candidate waits", func(r *v1alpha2.Release) bool {
-		return r.Status.Active == nil && strings.Contains(fmt.Sprint(r.Status.Conditions), "has no clear answer (Service nowhere/tickets does not exist")
+		return r.Status.Active == nil && strings.Contains(fmt.Sprint(r.Status.Conditions), "is inconclusive (Service nowhere/tickets does not exist")
 	})
 
 	annotate := fmt.Appendf(nil, `{"metadata":{"annotations":{%q:"%s/%s/1"}}}`, v1alpha2.TryAnnotation, s.Namespace, shopName)

@@ -61,7 +61,7 @@ func TestPolicyWithOnlyRequirements(t *testing.T) {
 
 	digest := s.Release(t).Status.Candidate.Digest
 	s.changePolicy(t, `{"rules": [{"name": "qa", "requiredApprovals": 2, "users": ["`+email("alice")+`"]}]}`)
-	s.awaitValid(t, "False", "nobody else can approve")
+	s.awaitValid(t, "False", "no other user can approve")
 	framework.Eventually(t, "alice can vote", func() error { return s.TryApprove(t, "alice", digest) })
 	s.changePolicy(t, `{"rules": [{"name": "qa", "requiredApprovals": 1, "users": ["`+email("alice")+`"]}]}`)
 	s.awaitValid(t, "True", "")

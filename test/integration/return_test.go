@@ -351,7 +351,7 @@ func TestServiceIsReplacedWithoutItsRelease(t *testing.T) {
 	t.Run("sec/820 the return approves no other ports", func(t *testing.T) {
 		s.Apply(t, "dev", s.manifest(t, "v1", both))
 		s.Await(t, "the status names the Service", func(r *v1alpha2.Release) bool {
-			return strings.Contains(framework.Describe(r), "ports that are not approved")
+			return strings.Contains(framework.Describe(r), "unapproved ports")
 		})
 		s.awaitSelector(t, map[string]string{v1alpha2.ReleaseLabel: shopName, v1alpha2.ColorLabel: v1alpha2.ColorNone})
 	})

@@ -266,7 +266,7 @@ func releaseCases() []schemaCase {
 		{"an invalid Service name", servicesAre(service("A_b", "")), "spec.services[0].name"},
 		{"too long a name of a Service", servicesAre(service(strings.Repeat("s", 64), "")), "spec.services[0].name"},
 		{"a step that runs nothing", set("spec.prePromotionJobs", []any{fieldsOf{"name": "a"}}),
-			"a step needs either command or args, which run in the Pod template of a workload, or jobRef"},
+			"a pre-promotion Job needs either command or args, which run in a workload's Pod template, or jobRef"},
 		{"a container without a command", set("spec.prePromotionJobs", []any{fieldsOf{"name": "a", "container": "app", "job": fieldsOf{"template": fieldsOf{}}}}),
 			"workload, container and skipInitContainers need command or args: remove them, or remove job.template and jobRef"},
 		{"a preview that is the Service", servicesAre(service("a", "a")), "services[].previewName must differ from services[].name"},

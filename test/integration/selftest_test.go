@@ -209,7 +209,7 @@ func TestOutages(t *testing.T) {
 	digest := s.approveWhilePaused(t)
 	t.Run("sec/62 the webhook is down", func(t *testing.T) {
 		s.stopProcesses(t, s.Webhook)
-		s.awaitApproved(t, v1alpha2.ReasonGateNotVerified, "the webhook does not answer")
+		s.awaitApproved(t, v1alpha2.ReasonGateNotVerified, "the webhook does not respond")
 		startProcesses(t, s.Webhook)
 		s.awaitApproved(t, v1alpha2.ReasonQuorumMet)
 	})

@@ -184,7 +184,7 @@ func (f *fleet) script(t *testing.T) {
 	f.says(t, "alice", "approve"+wholeFleet, false, append(d, "--digest is required without a terminal")...)
 	f.says(t, "alice", "approve"+wholeFleet+naming(d[:2]...), false, "--digest does not name the full digest of the current candidate", "--context dr")
 	f.says(t, "alice", "approve"+wholeFleet+naming(d...)+","+digestTwo, false, digestTwo+" is not the full digest")
-	f.says(t, "alice", "approve"+wholeFleet+" --context prod", false, "exclude each other")
+	f.says(t, "alice", "approve"+wholeFleet+" --context prod", false, "are mutually exclusive")
 	f.wantsVotes(t, "alice", "", "", "")
 }
 

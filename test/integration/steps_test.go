@@ -81,7 +81,7 @@ func TestSteps(t *testing.T) {
 	}
 	halted := func(t *testing.T, says string) (digest string) {
 		c := s.Await(t, "it is halted", func(r *v1alpha2.Release) bool { return r.Status.Phase == v1alpha2.PhaseFailed }).Status.Candidate
-		if c.Halted.Reason != v1alpha2.ReasonStepFailed || !strings.Contains(c.Halted.Message, says) || s.selector(t) != "blue" {
+		if c.Halted.Reason != v1alpha2.ReasonJobFailed || !strings.Contains(c.Halted.Message, says) || s.selector(t) != "blue" {
 			t.Errorf("it is halted with %+v, want %q in it", c.Halted, says)
 		}
 		return c.Digest
@@ -169,7 +169,7 @@ func TestSteps(t *testing.T) {
 		s.podOfStep(t, step)
 		framework.Must(t, s.admin.resource("releases", s.Namespace).Delete(framework.Context(), shopName, metav1.DeleteOptions{PropagationPolicy: new(metav1.DeletePropagationForeground)}))
 		s.Await(t, "only the operator keeps the Release", func(r *v1alpha2.Release) bool {
-			return len(r.Finalizers) == 1 && r.Status.Phase == v1alpha2.PhaseDeleting && strings.Contains(r.Status.WaitingFor, "step migrate to finish")
+			return len(r.Finalizers) == 1 && r.Status.Phase == v1alpha2.PhaseDeleting && strings.Contains(r.Status.WaitingFor, "pre-promotion Job migrate to finish")
 		})
 		s.letRun(t, step)
 		s.awaitJobs(t, func(jobs []unstructured.Unstructured) bool { return len(jobs) == 0 })

@@ -190,7 +190,7 @@ func TestTheTeamsToolsTellTheTruth(t *testing.T) {
 			return nil
 		})
 		s.Apply(t, "dev", s.deployment(t, "shop", "v3"))
-		s.heard.wants(t, "This starts nothing, because Deployment shop has been stopped since somebody deleted Release shop")
+		s.heard.wants(t, "This starts nothing, because Deployment shop has been stopped since the deletion of Release shop")
 	})
 }
 

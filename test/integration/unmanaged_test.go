@@ -335,5 +335,5 @@ func TestUnmanagedWorkloadsAreReportedAndThenRefused(t *testing.T) {
 		}
 		return nil
 	})
-	doctor("no Release runs: deployment/redis. They keep running, but ApprovalPolicy " + s.Namespace + " refuses their replacements")
+	doctor("no Release runs: deployment/redis. They keep running, but ApprovalPolicy " + s.Namespace + " denies their replacements")
 }

@@ -168,7 +168,7 @@ func TestAWorkersServiceWaitsForThePromotion(t *testing.T) {
 	framework.ExpectDenied(t, "the deletion of a worker's Service", err, "receives the traffic")
 
 	t.Log("a new port waits, and a new type says that it does not")
-	s.deploy(t, "v2", `apps: {shop: {}, api: {port: 8081, type: NodePort}}, release: {`+listsAPI+`}`, "Service api gets its new type at once")
+	s.deploy(t, "v2", `apps: {shop: {}, api: {port: 8081, type: NodePort}}, release: {`+listsAPI+`}`, "Service api gets its new type immediately")
 	s.awaitGate(t)
 	s.wantsReached(t, "api", "api:v1")
 	s.voteAtGate(t)

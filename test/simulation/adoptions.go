@@ -96,9 +96,9 @@ func (q question) refusesUnknownAuthor() string {
 		switch {
 		case !refusesUnknownAuthors(p):
 		case !slices.ContainsFunc(p.Spec.Adoptions, allowsAdoption):
-			return fmt.Sprintf("policy %s refuses unknown authors, and allows no adoption now", p.Name)
+			return fmt.Sprintf("policy %s denies unknown authors, and allows no adoption now", p.Name)
 		case !q.origin.onlyAdopts || q.isByProgram():
-			return fmt.Sprintf("policy %s refuses unknown authors, and the revision is more than an adoption", p.Name)
+			return fmt.Sprintf("policy %s denies unknown authors, and the revision is more than an adoption", p.Name)
 		}
 	}
 	return ""

@@ -274,7 +274,7 @@ func (c *modelClient) IsObjectNamespaced(runtime.Object) (bool, error) {
 type crash struct{ where string }
 
 var (
-	errOutage   = apierrors.NewServiceUnavailable("the API server does not answer")
+	errOutage   = apierrors.NewServiceUnavailable("the API server does not respond")
 	errInjected = errors.New("injected")
 	errServer   = apierrors.NewInternalError(errInjected)
 	errTimeout  = apierrors.NewTimeoutError("injected: the write was applied", 1)

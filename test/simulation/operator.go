@@ -297,7 +297,7 @@ func (g operatorGate) Try(ctx context.Context) world.SelfTest {
 	s := g.operator.sim
 	if !s.calm && s.chance(2*s.weather.serverError) {
 		s.seen.add("self-tests without an answer")
-		return world.SelfTest{Untested: true, Why: "the API server does not answer"}
+		return world.SelfTest{Untested: true, Why: "the API server does not respond"}
 	}
 	gate := g.Gate.Try(ctx)
 	g.operator.run.tested = gate.Intact

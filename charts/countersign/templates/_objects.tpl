@@ -1,8 +1,13 @@
+{{- /* The prefix of the objects that nothing refers to by name. A cluster has one installation, so it omits the Helm release's name. */}}
+{{- define "countersign.fullname" -}}
+{{- .Values.fullnameOverride | default "countersign" -}}
+{{- end }}
+
 {{- /* The image of all Deployments. */}}
 {{- define "countersign.image" -}}
 {{- with .Values.image -}}
 {{- if .registry }}{{ .registry }}/{{ regexReplaceAll "^[^/]*[.:][^/]*/" .repository "" }}{{ else }}{{ .repository }}{{ end -}}
-{{- if .digest }}@{{ .digest }}{{ else }}:{{ .tag }}{{ end -}}
+{{- if .digest }}@{{ .digest }}{{ else }}:{{ .tag | default $.Chart.AppVersion }}{{ end -}}
 {{- end -}}
 {{- end }}
 

@@ -1,5 +1,5 @@
-{{- /* Lets the groups of the first policy vote, and read the policies. */}}
-{{- if and .Values.firstPolicy.create .Values.firstPolicy.groups }}
+{{- /* Lets the groups of the first policy approve, and read the policies. */}}
+{{- if and .Values.firstPolicy.enabled .Values.firstPolicy.groups }}
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
 metadata:

@@ -2,7 +2,7 @@
 {{- fail "Set either chat.channels or chat.secret. The Secret has the channels in its key channels.yaml." }}
 {{- end }}
 {{- with .Values.chat.channels }}
-# The address of a channel is its password.
+# A channel's webhook URL is a credential.
 apiVersion: v1
 kind: Secret
 metadata:

@@ -1,5 +1,6 @@
 {{- /* Generated from config/crd/bases/countersign.dev_auditrecords.yaml. To change it, edit that file and run: make generate */}}
 ---
+{{- if .Values.crds.enabled }}
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
@@ -8,6 +9,7 @@ metadata:
   {{- end }}
   annotations:
     helm.sh/resource-policy: keep
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false,ServerSideApply=true
     controller-gen.kubebuilder.io/version: v0.23.0
   name: auditrecords.countersign.dev
 spec:
@@ -30,8 +32,9 @@ spec:
     schema:
       openAPIV3Schema:
         description: |-
-          AuditRecord is one entry in the cluster's chain of records: a switch, a review, a changed policy or
-          an inventory. Only the operator writes it. To verify and read records, run kubectl countersign audit export.
+          AuditRecord is one entry in the cluster's hash-chained audit trail: a switch, a review, a changed policy or
+          an inventory. Only the operator writes it. To verify and read the trail, run kubectl countersign audit
+          export.
         properties:
           apiVersion:
             description: |-
@@ -65,3 +68,4 @@ spec:
     served: true
     storage: true
     subresources: {}
+{{- end }}

@@ -1,5 +1,6 @@
 {{- /* Generated from config/crd/bases/countersign.dev_checktemplates.yaml. To change it, edit that file and run: make generate */}}
 ---
+{{- if .Values.crds.enabled }}
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
@@ -8,6 +9,7 @@ metadata:
   {{- end }}
   annotations:
     helm.sh/resource-policy: keep
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false,ServerSideApply=true
     controller-gen.kubebuilder.io/version: v0.23.0
   name: checktemplates.countersign.dev
 spec:
@@ -42,8 +44,8 @@ spec:
     schema:
       openAPIV3Schema:
         description: |-
-          CheckTemplate is a test that the checks of all Releases can use. A check refers to it
-          with templateRef. An ApprovalPolicy can require it by name, as a check or as a precondition.
+          CheckTemplate is a reusable check that any Release can use. A check refers to it with
+          templateRef. An ApprovalPolicy can require it by name, as a check or as a precondition.
         properties:
           apiVersion:
             description: |-
@@ -67,8 +69,9 @@ spec:
             properties:
               api:
                 description: |-
-                  api asks any HTTP API. Its periodSeconds defaults to 30 and its timeoutSeconds to 10, and a check cannot change them.
-                  Active revisions keep the approved query, body and passes, but use the current url, tls, httpHeaders and headersFrom.
+                  api queries an HTTP API. Its periodSeconds defaults to 30 and its timeoutSeconds to 10, and a check cannot change
+                  them. Active revisions keep the approved query, body and passes, but use the current url, tls, httpHeaders and
+                  headersFrom.
                 properties:
                   body:
                     description: body makes the request a POST with the Content-Type
@@ -77,8 +80,8 @@ spec:
                     minLength: 1
                     type: string
                   headersFrom:
-                    description: headersFrom refers to a Secret whose entries are
-                      more headers. Defaults to none.
+                    description: headersFrom refers to a Secret whose keys are additional
+                      headers. Defaults to none.
                     properties:
                       name:
                         description: name is the name of the Secret.
@@ -119,8 +122,8 @@ spec:
                     x-kubernetes-list-type: atomic
                   passes:
                     description: |-
-                      passes is a CEL expression about the variable answer. True passes, false fails, and any other result or an error is
-                      inconclusive. So is an answer that has another status than 200, is not JSON, or is larger than 1 MiB.
+                      passes is a CEL expression over the variable answer, the JSON response. True passes, false fails, and any other
+                      result or an error is inconclusive. So is a response that is not status 200, is not JSON, or exceeds 1 MiB.
                     maxLength: 2048
                     minLength: 1
                     type: string
@@ -130,20 +133,20 @@ spec:
                         with at most 2048 characters.
                       maxLength: 2048
                       type: string
-                    description: query has the parameters of the URL. The operator
+                    description: query lists the URL's query parameters. The operator
                       encodes them. Defaults to none.
                     maxProperties: 16
                     type: object
                   shows:
                     description: |-
-                      shows is a CEL expression for a text that approvers and auditors see beside a precondition, such as the number of
-                      a ticket. They see its first 128 characters. Defaults to no text.
+                      shows is a CEL expression for text to display to approvers and auditors next to a precondition, such as a ticket
+                      number. It is truncated to 128 characters. Defaults to no text.
                     maxLength: 1024
                     minLength: 1
                     type: string
                   tls:
-                    description: tls says how the check verifies the server. Defaults
-                      to the public CAs.
+                    description: tls configures server verification. Defaults to the
+                      public CAs.
                     properties:
                       ca:
                         description: |-
@@ -196,8 +199,8 @@ spec:
                       rule: '!has(self.ca) || has(self.serverName)'
                   url:
                     description: |-
-                      url is an https URL, or that of a Service, such as http://alertmanager.monitoring.svc:9093/api/v2/alerts. Requests to
-                      other addresses than Services use the variable HTTPS_PROXY of the operator.
+                      url is an https URL, or a Service URL, such as http://alertmanager.monitoring.svc:9093/api/v2/alerts. Requests to
+                      hosts other than Services use the operator's HTTPS_PROXY.
                     maxLength: 512
                     minLength: 1
                     type: string
@@ -207,7 +210,7 @@ spec:
                 type: object
                 x-kubernetes-validations:
                 - message: 'url must be https://<host>/<path>, with placeholders only
-                    in the path: put parameters into query, and a login into headersFrom'
+                    in the path: put parameters into query, and credentials into headersFrom'
                   rule: self.url.matches('^https?://[a-z0-9]([-.a-z0-9]*[a-z0-9])?(:[1-9][0-9]{0,4})?(/[-._~a-zA-Z0-9/%:@,=+${}]*)?$')
                 - message: 'a url outside the cluster needs a verified certificate:
                     use https without insecureSkipVerify, or http://<service>.<namespace>.svc:<port>'
@@ -217,14 +220,14 @@ spec:
                 - message: 'url and tls do not match: use https with tls, or http
                     without tls'
                   rule: self.url.startsWith('https:') || !has(self.tls)
-                - message: 'all teams can read a CheckTemplate: put the login into
+                - message: 'all teams can read a CheckTemplate: put credentials in
                     a Secret, and name it in headersFrom'
                   rule: '!has(self.httpHeaders) || self.httpHeaders.all(h, h.name.lowerAscii()
                     != ''authorization'')'
               failureThreshold:
                 description: |-
-                  failureThreshold replaces that field of each check that uses the template. If it is
-                  unset and a policy requires the template, the check must keep the default, 3.
+                  failureThreshold overrides that field in each check that uses the template. If it is unset
+                  and a policy requires the template, the check must keep the default, 3.
                 format: int32
                 maximum: 100
                 minimum: 1
@@ -250,8 +253,7 @@ spec:
                     pattern: ^[-._/A-Za-z0-9]+$
                     type: string
                   tls:
-                    description: tls makes the check use TLS. Defaults to a connection
-                      without TLS.
+                    description: tls enables TLS. Defaults to plaintext.
                     properties:
                       ca:
                         description: |-
@@ -331,9 +333,8 @@ spec:
                     type: string
                   httpHeaders:
                     description: |-
-                      httpHeaders lists the headers of the request. The header Host sets the requested
-                      host. Do not write secrets here, because everyone who can read the Release can
-                      read them. Defaults to none.
+                      httpHeaders lists the headers of the request. The Host header sets the requested host. Do not
+                      put secrets here: anyone who can read the Release can read them. Defaults to none.
                     items:
                       description: HTTPHeader is one header of a request.
                       properties:
@@ -408,8 +409,7 @@ spec:
                     type: array
                     x-kubernetes-list-type: set
                   tls:
-                    description: tls makes the check use HTTPS. Defaults to plain
-                      HTTP.
+                    description: tls enables HTTPS. Defaults to plain HTTP.
                     properties:
                       ca:
                         description: |-
@@ -474,8 +474,8 @@ spec:
                     && !has(self.bodyMatches)'
               initialDelaySeconds:
                 description: |-
-                  initialDelaySeconds replaces that field of each check that uses the template. If it is
-                  unset and a policy requires the template, the check must keep the default, 0.
+                  initialDelaySeconds overrides that field in each check that uses the template. If it is unset
+                  and a policy requires the template, the check must keep the default, 0.
                 format: int32
                 maximum: 3600
                 minimum: 1
@@ -493,19 +493,18 @@ spec:
                     type: integer
                   template:
                     description: |-
-                      template is the PodTemplateSpec of the Job, with at most 32 KiB. Its Pods always
-                      get the restartPolicy Never, and backoffLimit decides about retries. The operator describes the revision in
-                      the environment variables COUNTERSIGN_RELEASE, COUNTERSIGN_NAMESPACE,
-                      COUNTERSIGN_COLOR, COUNTERSIGN_DIGEST, COUNTERSIGN_ADDRESSES, COUNTERSIGN_SERVICES and
-                      COUNTERSIGN_PREVIEWS. Approvals also cover the ConfigMaps and Secrets that the
+                      template is the PodTemplateSpec of the Job, up to 32 KiB. Its Pods always get the restartPolicy Never, and
+                      backoffLimit controls retries. The operator describes the revision in the environment variables
+                      COUNTERSIGN_RELEASE, COUNTERSIGN_NAMESPACE, COUNTERSIGN_COLOR, COUNTERSIGN_DIGEST, COUNTERSIGN_ADDRESSES,
+                      COUNTERSIGN_SERVICES and COUNTERSIGN_PREVIEWS. Approvals also cover the ConfigMaps and Secrets that the
                       template refers to. Unknown fields are rejected.
                     type: object
                     x-kubernetes-preserve-unknown-fields: true
                   timeoutSeconds:
                     default: 300
                     description: |-
-                      timeoutSeconds is the number of seconds in which each try must complete, counted from the
-                      start of its containers. After that, the operator stops the Job and the try fails. Defaults to 300.
+                      timeoutSeconds is the timeout of each attempt, in seconds, counted from the start of its
+                      containers. After that, the operator stops the Job and the attempt fails. Defaults to 300.
                     format: int32
                     maximum: 86400
                     minimum: 5
@@ -524,8 +523,8 @@ spec:
                 type: object
               periodSeconds:
                 description: |-
-                  periodSeconds replaces that field of each check that uses the template. If it is
-                  unset and a policy requires the template, the check must keep the default, 5.
+                  periodSeconds overrides that field in each check that uses the template. If it is unset and a
+                  policy requires the template, the check must keep the default, 5.
                 format: int32
                 maximum: 3600
                 minimum: 1
@@ -537,10 +536,10 @@ spec:
                 properties:
                   address:
                     description: |-
-                      address is the URL of a Service in the cluster that has the API of Prometheus,
-                      for example http://prometheus.monitoring.svc:9090. If the API has a path before
-                      /api/v1/query, add it. The Service needs a cluster IP, and the operator connects
-                      to that. A CheckTemplate can also have an https URL outside the cluster.
+                      address is the URL of an in-cluster Service with the Prometheus API, for example
+                      http://prometheus.monitoring.svc:9090. If the API has a path before /api/v1/query, add it.
+                      The Service needs a cluster IP, and the operator connects to that. A CheckTemplate can also
+                      have an external https URL.
                     maxLength: 512
                     minLength: 1
                     type: string
@@ -602,15 +601,14 @@ spec:
                     type: string
                   query:
                     description: |-
-                      query is a PromQL query with one number as its result. ${namespace} stands for
-                      the namespace of the Release. ${pods} stands for a regular expression that
-                      matches the names of the tested Pods.
+                      query is a PromQL query that returns one number. ${namespace} stands for the Release's
+                      namespace. ${pods} stands for a regular expression that matches the names of the tested Pods.
                     maxLength: 2048
                     minLength: 1
                     type: string
                   secretRef:
-                    description: secretRef refers to the login. Only a CheckTemplate
-                      can have it. Defaults to none.
+                    description: secretRef refers to credentials. Only a CheckTemplate
+                      can set it. Defaults to none.
                     properties:
                       name:
                         description: name is the name of the Secret.
@@ -622,8 +620,8 @@ spec:
                     type: object
                   tls:
                     description: |-
-                      tls says how the check verifies the server. A Release needs it if address begins with
-                      https. In a CheckTemplate, it defaults to the public CAs.
+                      tls configures server verification. A Release needs it if address begins with https. In a
+                      CheckTemplate, it defaults to the public CAs.
                     properties:
                       ca:
                         description: |-
@@ -679,8 +677,8 @@ spec:
                 - query
                 type: object
                 x-kubernetes-validations:
-                - message: 'address must be a URL without a login or parameters: write
-                    https://<host>/<path>, and put a login into secretRef'
+                - message: 'address must be a URL without credentials or parameters:
+                    write https://<host>/<path>, and put credentials in secretRef'
                   rule: self.address.matches('^https?://[a-z0-9]([-.a-z0-9]*[a-z0-9])?(:[1-9][0-9]{0,4})?(/[-._~a-zA-Z0-9/]*)?$')
                 - message: 'an address outside the cluster needs a verified certificate:
                     use https without insecureSkipVerify, or http://<service>.<namespace>.svc:<port>'
@@ -690,7 +688,7 @@ spec:
                 - message: 'address and tls do not match: use https with tls, or http
                     without tls'
                   rule: self.address.startsWith('https:') || !has(self.tls)
-                - message: 'all teams can read a CheckTemplate: put the login into
+                - message: 'all teams can read a CheckTemplate: put credentials in
                     a Secret, and name it in secretRef'
                   rule: '!has(self.httpHeaders) || self.httpHeaders.all(h, h.name.lowerAscii()
                     != ''authorization'')'
@@ -698,8 +696,8 @@ spec:
                   rule: has(self.min) || has(self.max)
               readinessProbe:
                 description: |-
-                  readinessProbe, if true, takes the kubelet's verdict on the Pods' readiness probe, and sends no request. Without
-                  such a probe, the check connects to the first port of the Pods. Defaults to false.
+                  readinessProbe, if true, uses the result of the kubelet's readiness probe, and sends no request. Without such a
+                  probe, the check connects to the Pods' first port. Defaults to false.
                 type: boolean
               stage:
                 description: |-
@@ -711,8 +709,8 @@ spec:
                 type: string
               successThreshold:
                 description: |-
-                  successThreshold replaces that field of each check that uses the template. If it is
-                  unset and a policy requires the template, the check must keep the default, 1.
+                  successThreshold overrides that field in each check that uses the template. If it is unset
+                  and a policy requires the template, the check must keep the default, 1.
                 format: int32
                 maximum: 100
                 minimum: 1
@@ -733,8 +731,8 @@ spec:
                 type: object
               timeoutSeconds:
                 description: |-
-                  timeoutSeconds replaces that field of each check that uses the template. If it is
-                  unset and a policy requires the template, the check must keep the default, 1.
+                  timeoutSeconds overrides that field in each check that uses the template. If it is unset and
+                  a policy requires the template, the check must keep the default, 1.
                 format: int32
                 maximum: 300
                 minimum: 1
@@ -750,7 +748,7 @@ spec:
                 defaults to 5, and to 30 for api
               rule: '!has(self.timeoutSeconds) || self.timeoutSeconds <= (has(self.periodSeconds)
                 ? self.periodSeconds : has(self.api) ? 30 : 5)'
-            - message: 'vendors limit their requests: set periodSeconds to 10 or more'
+            - message: 'vendor APIs are rate-limited: set periodSeconds to 10 or more'
               rule: '!has(self.api) || !has(self.periodSeconds) || self.periodSeconds
                 >= 10'
             - message: 'a job runs once: remove periodSeconds, timeoutSeconds and
@@ -782,7 +780,7 @@ spec:
                     type: array
                     x-kubernetes-list-type: atomic
                   shows:
-                    description: shows is the result of the expression shows. Unset
+                    description: shows is the result of the shows expression. Unset
                       without one.
                     type: string
                   state:
@@ -800,3 +798,4 @@ spec:
     storage: true
     subresources:
       status: {}
+{{- end }}

@@ -1,5 +1,6 @@
 {{- /* Generated from config/crd/bases/countersign.dev_releaseindexes.yaml. To change it, edit that file and run: make generate */}}
 ---
+{{- if .Values.crds.enabled }}
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
@@ -8,6 +9,7 @@ metadata:
   {{- end }}
   annotations:
     helm.sh/resource-policy: keep
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false,ServerSideApply=true
     controller-gen.kubebuilder.io/version: v0.23.0
   name: releaseindexes.countersign.dev
 spec:
@@ -30,8 +32,8 @@ spec:
         properties:
           adopted:
             description: |-
-              adopted lists the Pods that Kubernetes may replace in spite of refusals. It is unset unless all of these policies have the
-              namespace in spec.adoptions.
+              adopted lists the Pods that Kubernetes may replace despite these policies. It is unset unless all of these policies have
+              the namespace in spec.adoptions.
             properties:
               pods:
                 description: pods has the fields of each Pod that decide what it runs.
@@ -54,7 +56,7 @@ spec:
           breakGlassReviews:
             description: |-
               breakGlassReviews maps the name of each deleted Release to its uses of break-glass that still need a review. A
-              new Release with this name takes them over, also if the application has ended in between.
+              new Release with this name takes them over, also if the application was removed in between.
             type: object
             x-kubernetes-preserve-unknown-fields: true
           inspected:
@@ -72,8 +74,8 @@ spec:
             type: string
           left:
             additionalProperties:
-              description: LeftRevision is the revision that was active when somebody
-                deleted its Release.
+              description: LeftRevision is the revision that was active when its Release
+                was deleted.
               properties:
                 color:
                   description: color is the color that runs the revision.
@@ -108,8 +110,8 @@ spec:
             type: object
           planted:
             description: |-
-              planted names an object that could run unapproved Pods with the labels of a Release,
-              for example replicaset/old. Somebody created it before the namespace had its label.
+              planted names an object that could run unapproved Pods with the labels of a Release, for
+              example replicaset/old. It was created before the namespace had its label.
             maxLength: 320
             type: string
           podNetworks:
@@ -126,7 +128,7 @@ spec:
           podSecurity:
             description: |-
               podSecurity is the strictest Pod Security level that the ApprovalPolicies require. Pods with an
-              exception have to meet it. It is unset if no policy requires a level, or refuses other workloads.
+              exception must meet it. It is unset if no policy requires a level, or denies unmanaged workloads.
             enum:
             - baseline
             - restricted
@@ -142,8 +144,8 @@ spec:
             x-kubernetes-map-type: atomic
           refusals:
             description: |-
-              refusals lists the ApprovalPolicies that refuse other workloads. A Pod without a Release needs
-              an exception in each.
+              refusals lists the ApprovalPolicies that deny unmanaged workloads. A Pod without a Release
+              needs an exception in each.
             items:
               description: WorkloadRule is the unmanagedWorkloads of one ApprovalPolicy,
                 as the admission policies read it.
@@ -153,12 +155,12 @@ spec:
                   items:
                     description: |-
                       WorkloadException describes Pods that may run without a Release. It lists their contents, because
-                      authors choose the names, labels and owners of a Pod. It has to list everything in all containers.
+                      authors choose the names, labels and owners of a Pod. It must list everything in all containers.
                     properties:
                       commands:
                         description: |-
                           commands lists the allowed commands of containers, probes and hooks. Join command and args with
-                          spaces. By default, containers run only the command of their image. The entry * allows all.
+                          spaces. By default, containers run only the command of their image. The wildcard * allows all.
                         items:
                           maxLength: 2048
                           type: string
@@ -168,7 +170,7 @@ spec:
                       env:
                         description: |-
                           env lists the names of the allowed environment variables. Authors choose their values. By
-                          default, there are none. The entry * allows all, and also envFrom.
+                          default, there are none. The wildcard * allows all, and also envFrom.
                         items:
                           maxLength: 128
                           type: string
@@ -197,7 +199,7 @@ spec:
                       paths:
                         description: |-
                           paths lists the allowed values of mountPath and workingDir. Authors choose the volumes. By default,
-                          containers mount only the token of their ServiceAccount. The entry * allows all.
+                          containers mount only the token of their ServiceAccount. The wildcard * allows all.
                         items:
                           maxLength: 256
                           type: string
@@ -229,7 +231,7 @@ spec:
             type: object
             x-kubernetes-map-type: atomic
           resizers:
-            description: resizers lists the programs that the ApprovalPolicies trust
+            description: resizers lists the identities that the ApprovalPolicies trust
               to resize Pods.
             items:
               type: string
@@ -258,8 +260,8 @@ spec:
             x-kubernetes-map-type: atomic
           spent:
             description: |-
-              spent lists the revision hashes and names of copies that objects had at the
-              inspection. No candidate can use them, because anybody could have written these objects.
+              spent lists the revision hashes and snapshot names that objects had at the inspection. No
+              candidate can use them, because any user could have written these objects.
             items:
               type: string
             maxItems: 2048
@@ -271,3 +273,4 @@ spec:
           rule: self.metadata.name == 'releases'
     served: true
     storage: true
+{{- end }}

@@ -1,6 +1,6 @@
 {{- /* Generated from config/default/policy.yaml. To change it, edit that file and run: make generate */}}
 ---
-{{- if and .Values.firstPolicy.create (not (and (.Capabilities.APIVersions.Has "countersign.dev/v1alpha2/ApprovalPolicy") (lookup "countersign.dev/v1alpha2" "ApprovalPolicy" "" "default"))) }}
+{{- if and .Values.firstPolicy.enabled (not (and (.Capabilities.APIVersions.Has "countersign.dev/v1alpha2/ApprovalPolicy") (lookup "countersign.dev/v1alpha2" "ApprovalPolicy" "" "default"))) }}
 # Copyright The Countersign Authors.
 # SPDX-License-Identifier: Apache-2.0
 
@@ -9,7 +9,7 @@
 #
 #   kubectl create rolebinding approvers -n default --clusterrole=countersign-release-approver --user=bob@example.com
 #
-# Nobody has this role at first, not even a cluster administrator. Other namespaces have no policy,
+# No user has this role at first, not even a cluster administrator. Other namespaces have no policy,
 # so nothing is promoted there. Add them here, or create another policy. If several policies match a
 # namespace, all of them apply (docs/user-guide/policies.md).
 apiVersion: countersign.dev/v1alpha2
@@ -22,6 +22,8 @@ metadata:
   annotations:
     helm.sh/hook: post-install
     helm.sh/hook-delete-policy: hook-failed
+    # Argo CD would run this hook after each sync, and so reset a policy that its owners have edited.
+    argocd.argoproj.io/hook: Skip
 spec:
   namespaces: {{ toJson .Values.firstPolicy.namespaces }}
   rules:

@@ -1,6 +1,6 @@
 {{- /* Generated from config/manager/network.yaml. To change it, edit that file and run: make generate */}}
 ---
-{{- if .Values.networkPolicy.create }}
+{{- if .Values.networkPolicy.enabled }}
 # Copyright The Countersign Authors.
 # SPDX-License-Identifier: Apache-2.0
 
@@ -21,7 +21,7 @@ metadata:
   labels: {{ toJson . }}
   {{- end }}
   namespace: {{ .Release.Namespace }}
-  name: countersign-webhook
+  name: {{ include "countersign.fullname" . }}-webhook
 spec:
   podSelector:
     matchLabels:
@@ -50,7 +50,7 @@ spec:
     {{- end }}
 {{- end }}
 ---
-{{- if .Values.networkPolicy.create }}
+{{- if .Values.networkPolicy.enabled }}
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
@@ -58,7 +58,7 @@ metadata:
   labels: {{ toJson . }}
   {{- end }}
   namespace: {{ .Release.Namespace }}
-  name: countersign-operator
+  name: {{ include "countersign.fullname" . }}-operator
 spec:
   podSelector:
     matchLabels:

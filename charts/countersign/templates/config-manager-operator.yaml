@@ -9,7 +9,7 @@ apiVersion: apps/v1
 kind: Deployment
 metadata:
   namespace: {{ .Release.Namespace }}
-  name: countersign-operator
+  name: {{ include "countersign.fullname" . }}-operator
   labels:
     app.kubernetes.io/name: countersign
     app.kubernetes.io/component: operator
@@ -36,6 +36,9 @@ spec:
       {{- toYaml . | nindent 6 }}
       {{- end }}
       securityContext: {{ toJson .Values.operator.podSecurityContext }}
+      {{- with .Values.operator.topologySpreadConstraints }}
+      topologySpreadConstraints: {{ toJson . }}
+      {{- else }}
       topologySpreadConstraints:
       - maxSkew: 1
         topologyKey: kubernetes.io/hostname
@@ -46,6 +49,7 @@ spec:
           matchLabels:
             app.kubernetes.io/name: countersign
             app.kubernetes.io/component: operator
+      {{- end }}
       containers:
       - name: operator
         image: {{ include "countersign.image" . }}
@@ -69,11 +73,14 @@ spec:
         {{- if or .Values.platform .Values.people }}
         - '--people={{ include "countersign.people" . }}'
         {{- end }}
-        {{- with .Values.programs }}
-        - '--programs={{ . }}'
+        {{- with .Values.automation }}
+        - '--automation={{ . }}'
         {{- end }}
         {{- if .Values.web.enabled }}
         - --web-url={{ .Values.web.url }}
+        {{- end }}
+        {{- with .Values.watchNamespaces }}
+        - --watch-namespaces={{ join "," . }}
         {{- end }}
         {{- with .Values.operator.keyAge }}
         - --key-age={{ . }}
@@ -114,6 +121,9 @@ spec:
         - --notify-retry-for={{ . }}
         {{- end }}
         {{- end }}
+        {{- end }}
+        {{- range .Values.operator.extraArgs }}
+        - {{ quote . }}
         {{- end }}
         {{- with .Values.audit.secret }}
         envFrom:
@@ -159,7 +169,7 @@ spec:
         resources:
           {{- toYaml .Values.operator.resources | nindent 10 }}
         securityContext: {{ toJson .Values.operator.containerSecurityContext }}
-        {{- if or .Values.notifications.url $chat .Values.operator.volumeMounts }}
+        {{- if or .Values.notifications.url $chat .Values.operator.extraVolumeMounts }}
         volumeMounts:
         {{- if $chat }}
         - {name: chat, mountPath: /etc/countersign/chat, readOnly: true}
@@ -167,11 +177,11 @@ spec:
         {{- if .Values.notifications.url }}
         - {name: notifications, mountPath: /etc/countersign/notifications, readOnly: true}
         {{- end }}
-        {{- range .Values.operator.volumeMounts }}
+        {{- range .Values.operator.extraVolumeMounts }}
         - {{ toJson . }}
         {{- end }}
         {{- end }}
-      {{- if or .Values.notifications.url $chat .Values.operator.volumes }}
+      {{- if or .Values.notifications.url $chat .Values.operator.extraVolumes }}
       volumes:
       {{- if $chat }}
       - {name: chat, secret: {secretName: {{ quote (.Values.chat.secret | default "countersign-chat") }}}}
@@ -179,7 +189,7 @@ spec:
       {{- if .Values.notifications.url }}
       - {name: notifications, secret: {secretName: {{ quote .Values.notifications.secret }}}}
       {{- end }}
-      {{- range .Values.operator.volumes }}
+      {{- range .Values.operator.extraVolumes }}
       - {{ toJson . }}
       {{- end }}
       {{- end }}
@@ -197,7 +207,7 @@ spec:
         {{- toYaml . | nindent 8 }}
       {{- end }}
 ---
-{{- if .Values.podDisruptionBudget.create }}
+{{- if .Values.podDisruptionBudget.enabled }}
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
@@ -205,7 +215,7 @@ metadata:
   labels: {{ toJson . }}
   {{- end }}
   namespace: {{ .Release.Namespace }}
-  name: countersign-operator
+  name: {{ include "countersign.fullname" . }}-operator
 spec:
   minAvailable: 1
   selector:

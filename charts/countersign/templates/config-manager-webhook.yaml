@@ -8,7 +8,7 @@ apiVersion: apps/v1
 kind: Deployment
 metadata:
   namespace: {{ .Release.Namespace }}
-  name: countersign-webhook
+  name: {{ include "countersign.fullname" . }}-webhook
   labels:
     app.kubernetes.io/name: countersign
     app.kubernetes.io/component: webhook
@@ -39,6 +39,9 @@ spec:
       {{- toYaml . | nindent 6 }}
       {{- end }}
       securityContext: {{ toJson .Values.webhook.podSecurityContext }}
+      {{- with .Values.webhook.topologySpreadConstraints }}
+      topologySpreadConstraints: {{ toJson . }}
+      {{- else }}
       topologySpreadConstraints:
       - maxSkew: 1
         topologyKey: kubernetes.io/hostname
@@ -49,6 +52,7 @@ spec:
           matchLabels:
             app.kubernetes.io/name: countersign
             app.kubernetes.io/component: webhook
+      {{- end }}
       containers:
       - name: webhook
         image: {{ include "countersign.image" . }}
@@ -70,11 +74,17 @@ spec:
         {{- if or .Values.platform .Values.people }}
         - '--people={{ include "countersign.people" . }}'
         {{- end }}
-        {{- with .Values.programs }}
-        - '--programs={{ . }}'
+        {{- with .Values.automation }}
+        - '--automation={{ . }}'
         {{- end }}
         {{- if .Values.web.enabled }}
         - --web-url={{ .Values.web.url }}
+        {{- end }}
+        {{- with .Values.watchNamespaces }}
+        - --watch-namespaces={{ join "," . }}
+        {{- end }}
+        {{- range .Values.webhook.extraArgs }}
+        - {{ quote . }}
         {{- end }}
         - --metrics-bind-address=:8443
         env:
@@ -114,6 +124,12 @@ spec:
         resources:
           {{- toYaml .Values.webhook.resources | nindent 10 }}
         securityContext: {{ toJson .Values.webhook.containerSecurityContext }}
+        {{- with .Values.webhook.extraVolumeMounts }}
+        volumeMounts: {{ toJson . }}
+        {{- end }}
+      {{- with .Values.webhook.extraVolumes }}
+      volumes: {{ toJson . }}
+      {{- end }}
       terminationGracePeriodSeconds: 30
       {{- with .Values.webhook.nodeSelector }}
       nodeSelector:
@@ -128,7 +144,7 @@ spec:
         {{- toYaml . | nindent 8 }}
       {{- end }}
 ---
-{{- if .Values.podDisruptionBudget.create }}
+{{- if .Values.podDisruptionBudget.enabled }}
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
@@ -136,7 +152,7 @@ metadata:
   labels: {{ toJson . }}
   {{- end }}
   namespace: {{ .Release.Namespace }}
-  name: countersign-webhook
+  name: {{ include "countersign.fullname" . }}-webhook
 spec:
   minAvailable: 1
   selector:

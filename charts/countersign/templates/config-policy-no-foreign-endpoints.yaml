@@ -3,7 +3,7 @@
 # Copyright The Countersign Authors.
 # SPDX-License-Identifier: Apache-2.0
 
-# Rule: nobody can add endpoints of their own to a Service of a Release. People can still delete such endpoints.
+# Rule: no user can add their own endpoints to a Service of a Release. Users can still delete such endpoints.
 #
 # People who may delete a promoted Service can create it again, and the new one does not have the label of its Release.
 # Until the operator routes it, it must lead nowhere. The webhook removes the selector of a manifest for that.
@@ -11,8 +11,8 @@
 # The API server loads the policy's parameters for each matching request. Selectors exclude the frequent
 # updates of Kubernetes' own controllers, and only-kubernetes-writes-endpoints protects the labels that they use.
 #
-# Without the definition of ReleaseIndex, this policy refuses each request that it matches. Its objectSelector
-# then keeps the endpoints of Releases working, so it cannot be a part of no-unapproved-pods.
+# Without the ReleaseIndex CRD, this policy denies each request that it matches. Its objectSelector then keeps
+# the endpoints of Releases working, so it cannot be a part of no-unapproved-pods.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:

@@ -43,7 +43,7 @@ spec:
   - name: clusterIPs
     expression: "[object, oldObject].map(o, o == null ? [] : o.spec.?clusterIPs.orValue([]))"
   # A Service can use its own cluster IP until it releases it. The API server accepts some addresses
-  # in other notations, which this policy cannot compare and therefore refuses.
+  # in other notations, which this policy cannot compare and therefore denies.
   - name: ofServices
     expression: >-
       variables.addresses[0].size() > 64 ? [] : variables.addresses[0].filter(a, a != '' && !(a in variables.clusterIPs[0]) &&

@@ -24,8 +24,8 @@
 # again, its Services may still select these Pods. The operator takes ownership of a Service only
 # after the ReleaseIndex lists the Release.
 #
-# People approved the resources of a Release's Pods. Only the programs that the ApprovalPolicies trust with
-# ResizePods can change them.
+# Approvals cover the resources of a Release's Pods. Only the identities that the ApprovalPolicies trust
+# with ResizePods can change them.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -82,7 +82,7 @@ spec:
   - name: scales
     expression: request.kind.kind == 'Scale'
 
-  # Variables for other workloads. Only the operator can end a refusal, so its own Pods must always start.
+  # Variables for unmanaged workloads. Only the operator can lift a denial, so its own Pods must always start.
   - name: exempt
     expression: >-
       !has(params.refusals) || request.userInfo.username == variables.operator ||
@@ -208,8 +208,8 @@ spec:
     expression: >-
       variables.scales ? dyn(oldObject).status.selector.split('countersign.dev/release=')[1].split(',')[0] :
       dyn(oldObject).spec.?selector.?matchLabels[?'countersign.dev/release'].orValue('')
-  # Where other workloads are refused, a deleted Release can leave an unapproved template. A new Release with
-  # its name would allow the Pods.
+  # Where unmanaged workloads are denied, a deleted Release can leave an unapproved template. A new Release
+  # with its name would allow the Pods.
   - name: refused
     expression: >-
       variables.selectsRelease && request.userInfo.username != variables.operator &&
@@ -257,8 +257,8 @@ spec:
       variables.resource != 'pods/resize' || !oldObject.metadata.?labels[?'countersign.dev/release'].hasValue() ||
       request.userInfo.username in params.?resizers.orValue([])
     messageExpression: >-
-      'You cannot resize Pod ' + request.name + ', because people approved its resources: change the Release instead, ' +
-      'or ask the platform team to add your program to spec.trustedAutomation of the ApprovalPolicy'
+      'You cannot resize Pod ' + request.name + ', because approvals cover its resources: change the Release instead, ' +
+      'or ask the platform team to add your identity to spec.trustedAutomation of the ApprovalPolicy'
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
@@ -270,12 +270,12 @@ metadata:
 spec:
   policyName: no-unapproved-pods.countersign.dev
   validationActions: [Deny]
-  # Anybody may label a namespace, and its Pods must start while no operator runs.
+  # Any user may label a namespace, and its Pods must start while no operator runs.
   paramRef:
     selector: {}
     parameterNotFoundAction: Allow
 ---
-# Without a ReleaseIndex, no program is trusted to resize the Pods of a Release.
+# Without a ReleaseIndex, no automation is trusted to resize the Pods of a Release.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
 metadata:

@@ -10,10 +10,10 @@
 # write them. To request a new key, people annotate the ConfigMap of trusted keys.
 #
 # Most policies apply only in namespaces with the label admission.countersign.dev/governed, so that other
-# namespaces pay little for them. Anybody may add the label, and only the operator removes it.
+# namespaces pay little for them. Any user may add the label, and only the operator removes it.
 #
-# Countersign's other accounts can send only dry runs. The self-test sends requests that the other policies
-# must refuse, and a missing policy must never cause a real change. The webhook validates templates.
+# Countersign's other service accounts can send only dry runs. The self-test sends requests that the other
+# policies must deny, and a missing policy must never cause a real change. The webhook validates templates.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -53,7 +53,7 @@ spec:
       operations: [UPDATE]
       resources: [namespaces, namespaces/status, namespaces/finalize]
       scope: "*"
-    # The rights of the self-test and the webhook in config/rbac/probe.yaml.
+    # The permissions of the self-test and the webhook in config/rbac/probe.yaml.
     - apiGroups: [countersign.dev]
       apiVersions: ["*"]
       operations: [CREATE]
@@ -103,7 +103,7 @@ spec:
       'The API server does not see the label admission.countersign.dev/governed on namespace ' + request.namespace + ' yet: try again'
   - expression: request.resource.resource != 'auditrecords' || request.userInfo.username == variables.operator
     messageExpression: >-
-      'You cannot ' + request.operation.lowerAscii() + ' an AuditRecord, because only the operator may: it deletes old records itself'
+      'You cannot ' + request.operation.lowerAscii() + ' an AuditRecord, because only the operator may: it prunes old records itself'
   # The keys are in the operator's namespace.
   - expression: >-
       !(request.resource.resource in ['configmaps', 'secrets']) ||

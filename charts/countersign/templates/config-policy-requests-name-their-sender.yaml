@@ -10,7 +10,7 @@
 # the ApprovalPolicies allow, and which accounts belong to the same person. The operator checks it again
 # before a switch.
 #
-# Everybody who can write a Release can request a rollback, an abort, a retry or a restart. The webhook
+# Anyone who can write a Release can request a rollback, an abort, a retry or a restart. The webhook
 # writes the name of the user. The name may be missing, so that a rollback also works without the webhook.
 # It is always missing if the user is impersonated.
 #
@@ -35,7 +35,7 @@ spec:
       resources: [releases]
       scope: Namespaced
   matchConditions:
-  - name: few-annotations # releases-and-policies-stay-usable refuses the others
+  - name: few-annotations # releases-and-policies-stay-usable denies the others
     expression: object.metadata.?annotations.orValue({}).size() <= 512
   - name: changes-a-request
     expression: >-
@@ -61,12 +61,12 @@ spec:
       'impersonation' in variables.logins && request.userInfo.?extra[?'authentication.kubernetes.io/credential-id'].orValue([]).size() == 0
   - name: people
     expression: r'{{ include "countersign.people" . }}'
-  - name: programs
-    expression: r'{{ .Values.programs }}'
+  - name: automation
+    expression: r'{{ .Values.automation }}'
   - name: person
     expression: >-
       !variables.user.startsWith('system:') && !variables.user.endsWith('.gserviceaccount.com') &&
-      variables.user.matches('^(' + variables.people + ')$') && !variables.user.matches('^(' + variables.programs + ')$')
+      variables.user.matches('^(' + variables.people + ')$') && !variables.user.matches('^(' + variables.automation + ')$')
   # Also true for client certificates. Impersonated requests have no credential ID.
   - name: identified
     expression: >-
@@ -101,7 +101,7 @@ spec:
       !(k in variables.newAnnotations) && !(k.substring(9) in variables.newAnnotations) &&
       !variables.oldAnnotations[k].contains(' ' + variables.status.?candidate.?digest.orValue('none') + ' ') &&
       variables.pending.all(r, !variables.oldAnnotations[k].contains(' ' + (k.startsWith('receipts.reviews.') ? r.id : r.digest) + ' ')))
-  # Changed break-glass requests and reviews. Without a receipt they have no effect, so everybody
+  # Changed break-glass requests and reviews. Without a signature they have no effect, so any user
   # can remove them.
   - name: statements
     expression: >-
@@ -191,7 +191,7 @@ spec:
   - expression: oldObject != null || (variables.statements.size() == 0 && variables.receipts.size() == 0)
     message: >-
       You cannot create a Release with a break-glass or a review: remove the annotations
-      break-glass.countersign.dev/*, reviews.countersign.dev/* and their receipts from the manifest
+      break-glass.countersign.dev/*, reviews.countersign.dev/* and their signatures from the manifest
   - expression: >-
       variables.statements.size() == 0 || (variables.statements.size() == 1 &&
       !variables.changed.exists(k, k.startsWith('approvals.countersign.dev/') && k in variables.newAnnotations))
@@ -215,7 +215,7 @@ spec:
     messageExpression: >-
       'You cannot use or review a break-glass of Release ' + variables.name + ', because the request does not prove ' +
       'that ' + variables.user + ' signed in personally: do not use --as. If you do not use it, ask the platform team for a ' +
-      'login that can vote'
+      'personal identity'
   - expression: >-
       variables.breakGlass.all(k, variables.digest != '' && variables.newAnnotations[k].startsWith(variables.digest + ';') &&
       bytes(variables.newAnnotations[k]).size() <= 649 &&
@@ -282,7 +282,7 @@ spec:
       variables.requested.all(k, !(k in ['countersign.dev/reinstate', 'countersign.dev/end-observation']) ||
       variables.person && variables.personal && (k + '-by') in variables.newAnnotations)
     messageExpression: >-
-      'Only people can undo a rollback or end an observation of Release ' + variables.name + ', with a personal login that the webhook records ' +
+      'Only people can undo a rollback or end an observation of Release ' + variables.name + ', with personal credentials that the webhook records ' +
       '(signed in as ' + variables.user + ')'
   - expression: >-
       !variables.requested.exists(k, k == 'countersign.dev/leave') ||
@@ -290,7 +290,7 @@ spec:
       authorizer.group('countersign.dev').resource('releases').namespace(request.namespace).name(variables.name).check('delete').allowed()
     messageExpression: >-
       'You cannot end the protection of Release ' + variables.name + ' (signed in as ' + variables.user + '): ask a person ' +
-      'with ClusterRole countersign-release-owner to set countersign.dev/leave with a personal login'
+      'with ClusterRole countersign-release-owner to set countersign.dev/leave with personal credentials'
   - expression: >-
       variables.requests.all(k, variables.requested.exists(a, a == k)
       ? !((k + '-by') in variables.newAnnotations) || variables.identified &&

@@ -5,8 +5,9 @@
 
 # Rule: the CustomResourceDefinition of ReleaseIndex stays until the policies that need it are gone.
 #
-# Some policies use a ReleaseIndex as their parameter. Without its definition, the API server would
-# refuse changes of all Services, and new Pods and endpoints in governed namespaces.
+# Some policies use a ReleaseIndex as their parameter. Without its CRD, the API server would deny
+# changes to all Services, and new Pods and endpoints in governed namespaces.
+# See https://kubernetes.io/docs/reference/access-authn-authz/validating-admission-policy/
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:

@@ -3,8 +3,8 @@
 # Copyright The Countersign Authors.
 # SPDX-License-Identifier: Apache-2.0
 
-# The self-test sends requests that the admission policies must refuse. It uses this account, which
-# has the RBAC rights for them, in a separate namespace. Policy only-the-operator-writes allows the account only
+# The self-test sends requests that the admission policies must deny. It uses this ServiceAccount, which
+# has the permissions for them, in a separate namespace. Policy only-the-operator-writes allows the account only
 # dry-run requests.
 apiVersion: v1
 kind: Namespace

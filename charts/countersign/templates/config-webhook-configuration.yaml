@@ -145,6 +145,10 @@ webhooks:
   namespaceSelector:
     matchLabels:
       admission.countersign.dev/governed: "true"
+    {{- with .Values.watchNamespaces }}
+    matchExpressions:
+    - {key: kubernetes.io/metadata.name, operator: In, values: {{ append . "countersign-probe" | toJson }}}
+    {{- end }}
   matchConditions:
   - name: may-be-a-restart
     expression: >-
@@ -177,6 +181,10 @@ webhooks:
   namespaceSelector:
     matchLabels:
       admission.countersign.dev/governed: "true"
+    {{- with .Values.watchNamespaces }}
+    matchExpressions:
+    - {key: kubernetes.io/metadata.name, operator: In, values: {{ append . "countersign-probe" | toJson }}}
+    {{- end }}
   matchConditions:
   # Helm's release Secrets are large and compressed, and no Pod uses them.
   - name: not-a-helm-release
@@ -205,6 +213,10 @@ webhooks:
   namespaceSelector:
     matchLabels:
       admission.countersign.dev/governed: "true"
+    {{- with .Values.watchNamespaces }}
+    matchExpressions:
+    - {key: kubernetes.io/metadata.name, operator: In, values: {{ append . "countersign-probe" | toJson }}}
+    {{- end }}
   objectSelector:
     matchExpressions:
     - {key: velero.io/restore-name, operator: Exists}
@@ -240,6 +252,10 @@ webhooks:
   namespaceSelector:
     matchLabels:
       admission.countersign.dev/governed: "true"
+    {{- with .Values.watchNamespaces }}
+    matchExpressions:
+    - {key: kubernetes.io/metadata.name, operator: In, values: {{ append . "countersign-probe" | toJson }}}
+    {{- end }}
   matchConditions:
   - name: may-belong-to-a-release
     expression: >-
@@ -276,6 +292,10 @@ webhooks:
   namespaceSelector:
     matchLabels:
       admission.countersign.dev/governed: "true"
+    {{- with .Values.watchNamespaces }}
+    matchExpressions:
+    - {key: kubernetes.io/metadata.name, operator: In, values: {{ append . "countersign-probe" | toJson }}}
+    {{- end }}
   objectSelector:
     matchExpressions:
     - {key: countersign.dev/release, operator: DoesNotExist}
@@ -308,6 +328,10 @@ webhooks:
   namespaceSelector:
     matchLabels:
       admission.countersign.dev/governed: "true"
+    {{- with .Values.watchNamespaces }}
+    matchExpressions:
+    - {key: kubernetes.io/metadata.name, operator: In, values: {{ append . "countersign-probe" | toJson }}}
+    {{- end }}
   matchConditions:
   - name: is-in-a-workloadref
     expression: "oldObject.metadata.?labels[?'countersign.dev/template-of'].hasValue()"
@@ -335,6 +359,10 @@ webhooks:
   namespaceSelector:
     matchLabels:
       admission.countersign.dev/governed: "true"
+    {{- with .Values.watchNamespaces }}
+    matchExpressions:
+    - {key: kubernetes.io/metadata.name, operator: In, values: {{ append . "countersign-probe" | toJson }}}
+    {{- end }}
   matchConditions:
   - name: covers-a-release
     expression: >-
@@ -363,6 +391,10 @@ webhooks:
   namespaceSelector:
     matchLabels:
       admission.countersign.dev/governed: "true"
+    {{- with .Values.watchNamespaces }}
+    matchExpressions:
+    - {key: kubernetes.io/metadata.name, operator: In, values: {{ append . "countersign-probe" | toJson }}}
+    {{- end }}
   matchConditions:
   # Controllers read no warnings, and the deletion of a namespace must not wait for the webhook.
   - name: a-tool-or-person-deletes
@@ -399,6 +431,10 @@ webhooks:
   namespaceSelector:
     matchLabels:
       admission.countersign.dev/governed: "true"
+    {{- with .Values.watchNamespaces }}
+    matchExpressions:
+    - {key: kubernetes.io/metadata.name, operator: In, values: {{ append . "countersign-probe" | toJson }}}
+    {{- end }}
   objectSelector:
     matchExpressions:
     - {key: countersign.dev/release, operator: DoesNotExist}
@@ -429,6 +465,10 @@ webhooks:
   namespaceSelector:
     matchLabels:
       admission.countersign.dev/governed: "true"
+    {{- with .Values.watchNamespaces }}
+    matchExpressions:
+    - {key: kubernetes.io/metadata.name, operator: In, values: {{ append . "countersign-probe" | toJson }}}
+    {{- end }}
   objectSelector:
     matchExpressions:
     - {key: countersign.dev/release, operator: DoesNotExist}
@@ -467,6 +507,10 @@ webhooks:
   namespaceSelector:
     matchLabels:
       admission.countersign.dev/governed: "true"
+    {{- with .Values.watchNamespaces }}
+    matchExpressions:
+    - {key: kubernetes.io/metadata.name, operator: In, values: {{ append . "countersign-probe" | toJson }}}
+    {{- end }}
   objectSelector:
     matchExpressions:
     - {key: countersign.dev/pin, operator: Exists}
@@ -494,6 +538,10 @@ webhooks:
   namespaceSelector:
     matchLabels:
       admission.countersign.dev/governed: "true"
+    {{- with .Values.watchNamespaces }}
+    matchExpressions:
+    - {key: kubernetes.io/metadata.name, operator: In, values: {{ append . "countersign-probe" | toJson }}}
+    {{- end }}
   objectSelector:
     matchExpressions:
     - {key: countersign.dev/release, operator: DoesNotExist}

@@ -1,10 +1,10 @@
 {{- with .Values.dashboard }}
-{{- if .create }}
+{{- if .enabled }}
 apiVersion: v1
 kind: ConfigMap
 metadata:
   namespace: {{ $.Release.Namespace }}
-  name: countersign-dashboard
+  name: {{ include "countersign.fullname" $ }}-dashboard
   labels: {{ include "countersign.labels" (list $ .labels) }}
 data:
   countersign.json: |

@@ -1,11 +1,11 @@
 {{- /* The certificate is the webhook's, which is renewed with the same authority's name. */}}
 {{- with .Values.serviceMonitor }}
-{{- if .create }}
+{{- if .enabled }}
 apiVersion: monitoring.coreos.com/v1
 kind: ServiceMonitor
 metadata:
   namespace: {{ $.Release.Namespace }}
-  name: countersign
+  name: {{ include "countersign.fullname" $ }}
   labels: {{ include "countersign.labels" (list $ .labels) }}
 spec:
   selector:

@@ -1,4 +1,4 @@
-{{- /* The web pages. Their account has no roles, and their Pods have no token. */}}
+{{- /* The web UI. Its ServiceAccount has no roles, and its Pods have no token. */}}
 {{- define "countersign.web" }}{app.kubernetes.io/name: countersign-web}{{ end }}
 {{- $name := include "countersign.web" . | fromYaml }}
 {{- with .Values.web }}
@@ -7,16 +7,18 @@ apiVersion: v1
 kind: ServiceAccount
 metadata:
   namespace: {{ $.Release.Namespace }}
-  name: countersign-web
+  name: {{ include "countersign.fullname" $ }}-web
   labels: {{ include "countersign.labels" (list $ $name) }}
-  annotations: {{ toJson .serviceAccount.annotations }}
+  {{- with .serviceAccount.annotations }}
+  annotations: {{ toJson . }}
+  {{- end }}
 automountServiceAccountToken: false
 ---
 apiVersion: apps/v1
 kind: Deployment
 metadata:
   namespace: {{ $.Release.Namespace }}
-  name: countersign-web
+  name: {{ include "countersign.fullname" $ }}-web
   labels: {{ include "countersign.labels" (list $ $name) }}
 spec:
   replicas: {{ .replicas }}
@@ -25,14 +27,21 @@ spec:
   template:
     metadata:
       labels: {{ include "countersign.labels" (list $ .podLabels $name) }}
-      annotations: {{ toJson .podAnnotations }}
+      {{- with .podAnnotations }}
+      annotations: {{ toJson . }}
+      {{- end }}
     spec:
-      serviceAccountName: countersign-web
+      serviceAccountName: {{ include "countersign.fullname" $ }}-web
       automountServiceAccountToken: false
-      imagePullSecrets: {{ toJson $.Values.imagePullSecrets }}
-      nodeSelector: {{ toJson .nodeSelector }}
-      tolerations: {{ toJson .tolerations }}
+      {{- range $field, $value := dict "imagePullSecrets" $.Values.imagePullSecrets "nodeSelector" .nodeSelector "tolerations" .tolerations }}
+      {{- with $value }}
+      {{ $field }}: {{ toJson . }}
+      {{- end }}
+      {{- end }}
       securityContext: {{ toJson .podSecurityContext }}
+      {{- with .topologySpreadConstraints }}
+      topologySpreadConstraints: {{ toJson . }}
+      {{- else }}
       topologySpreadConstraints:
       - maxSkew: 1
         topologyKey: kubernetes.io/hostname
@@ -41,6 +50,7 @@ spec:
         matchLabelKeys: [pod-template-hash]
         labelSelector:
           matchLabels: {{ include "countersign.web" . }}
+      {{- end }}
       containers:
       - name: web
         image: {{ include "countersign.image" $ }}
@@ -55,12 +65,15 @@ spec:
         - {{ print "--scopes=" (join " " .scopes) | quote }}
         - --access-token={{ .accessToken }}
         - {{ print "--cluster-name=" .clusterName | quote }}
-        - --namespaces={{ join " " (.namespaces | default $.Values.firstPolicy.namespaces) }}
+        - --namespaces={{ join " " (.namespaces | default $.Values.watchNamespaces | default $.Values.firstPolicy.namespaces) }}
         - --namespace={{ $.Release.Namespace }}
         - '--logins={{ include "countersign.logins" $ }}'
         - '--people={{ include "countersign.people" $ }}'
-        - '--programs={{ $.Values.programs }}'
+        - '--automation={{ $.Values.automation }}'
         - --memory-limit=$(MEMORY_LIMIT)
+        {{- range .extraArgs }}
+        - {{ quote . }}
+        {{- end }}
         env:
         - name: MEMORY_LIMIT
           valueFrom:
@@ -85,42 +98,80 @@ spec:
         volumeMounts:
         - {name: secrets, mountPath: /etc/countersign/web, readOnly: true}
         - {name: cluster, mountPath: /etc/countersign/cluster, readOnly: true}
+        {{- range .extraVolumeMounts }}
+        - {{ toJson . }}
+        {{- end }}
       volumes:
       - name: secrets
         secret: {secretName: {{ quote .secret }}}
       - name: cluster
         configMap: {name: kube-root-ca.crt}
+      {{- range .extraVolumes }}
+      - {{ toJson . }}
+      {{- end }}
 ---
 apiVersion: v1
 kind: Service
 metadata:
   namespace: {{ $.Release.Namespace }}
-  name: countersign-web
+  name: {{ include "countersign.fullname" $ }}-web
   labels: {{ include "countersign.labels" (list $ $name) }}
 spec:
   selector: {{ include "countersign.web" . }}
   ports:
   - {name: http, port: 80, targetPort: http}
-{{- if $.Values.podDisruptionBudget.create }}
+{{- if .ingress.enabled }}
+{{- $host := (urlParse .url).host | splitList ":" | first }}
+---
+apiVersion: networking.k8s.io/v1
+kind: Ingress
+metadata:
+  namespace: {{ $.Release.Namespace }}
+  name: {{ include "countersign.fullname" $ }}-web
+  labels: {{ include "countersign.labels" (list $ $name) }}
+  {{- with .ingress.annotations }}
+  annotations: {{ toJson . }}
+  {{- end }}
+spec:
+  {{- with .ingress.className }}
+  ingressClassName: {{ quote . }}
+  {{- end }}
+  tls:
+  - hosts: [{{ quote $host }}]
+    {{- with .ingress.tlsSecretName }}
+    secretName: {{ quote . }}
+    {{- end }}
+  rules:
+  - host: {{ quote $host }}
+    http:
+      paths:
+      - path: /
+        pathType: Prefix
+        backend:
+          service:
+            name: {{ include "countersign.fullname" $ }}-web
+            port: {name: http}
+{{- end }}
+{{- if $.Values.podDisruptionBudget.enabled }}
 ---
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
   namespace: {{ $.Release.Namespace }}
-  name: countersign-web
+  name: {{ include "countersign.fullname" $ }}-web
   labels: {{ include "countersign.labels" (list $ $name) }}
 spec:
   maxUnavailable: 1
   selector:
     matchLabels: {{ include "countersign.web" . }}
 {{- end }}
-{{- if $.Values.networkPolicy.create }}
+{{- if $.Values.networkPolicy.enabled }}
 ---
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
   namespace: {{ $.Release.Namespace }}
-  name: countersign-web
+  name: {{ include "countersign.fullname" $ }}-web
   labels: {{ include "countersign.labels" (list $ $name) }}
 spec:
   podSelector:
@@ -137,13 +188,13 @@ spec:
     {{- end }}
   {{- end }}
 {{- end }}
-{{- if $.Values.serviceMonitor.create }}
+{{- if $.Values.serviceMonitor.enabled }}
 ---
 apiVersion: monitoring.coreos.com/v1
 kind: PodMonitor
 metadata:
   namespace: {{ $.Release.Namespace }}
-  name: countersign-web
+  name: {{ include "countersign.fullname" $ }}-web
   labels: {{ include "countersign.labels" (list $ $.Values.serviceMonitor.labels) }}
 spec:
   selector:

@@ -59,7 +59,7 @@ func (j cookieJar) setCookie(w http.ResponseWriter, r *http.Request, name string
 	}
 	text := base64.RawURLEncoding.EncodeToString(j.Seal(nil, nil, plain, []byte(name)))
 	if len(text) > maxChunks*chunkBytes {
-		return errors.New("the token is too large for cookies. Let the identity provider send fewer groups")
+		return errors.New("the token is too large for cookies. Configure the identity provider to send fewer groups")
 	}
 	writeChunks(w, r, name, text)
 	return nil

@@ -1,13 +1,13 @@
 // Copyright The Countersign Authors.
 // SPDX-License-Identifier: Apache-2.0
 
-// Package server hosts the web pages for many people. It signs them in with OpenID Connect, and forwards the
-// token of each person to the API server:
+// Package server hosts the web UI for multiple users. It signs them in with OIDC, and forwards each user's
+// token to the API server:
 //
 //	/login -> identity provider -> /callback -> encrypted cookie with the token -> package pages
 //
 // The server stores no sessions, so its replicas share only the key that encrypts the cookies. A limiter keeps
-// one person from delaying the pages of others.
+// one user from delaying the requests of others.
 package server
 
 import (
@@ -49,7 +49,7 @@ const attemptTime = 30 * time.Minute
 
 // OIDC configures the login with OpenID Connect.
 type OIDC struct {
-	// URL is the address of the pages, from v1alpha2.ParseSite.
+	// URL is the external URL of the web UI, from v1alpha2.ParseSite.
 	URL                            string
 	Issuer, ClientID, ClientSecret string
 	// Scopes are requested in addition to openid.
@@ -73,12 +73,13 @@ type host struct {
 // loginAttempt ties the answer of the identity provider to the browser that began the login.
 type loginAttempt struct{ State, Nonce, Verifier, Next string }
 
-// attemptCookieName returns one of eight names, so that several tabs can usually sign in at once. More could make the headers too large.
+// attemptCookieName returns one of eight names, so that several tabs can usually sign in concurrently. More could make the headers too
+// large.
 func attemptCookieName(state string) string {
 	return fmt.Sprint(attemptCookie, sha256.Sum256([]byte(state))[0]%8)
 }
 
-// New returns the pages for people who sign in with OpenID Connect. It ignores all credentials in cluster.
+// New returns the web UI for users who sign in with OIDC. It ignores all credentials in cluster.
 func New(cluster *rest.Config, o pages.Options, c OIDC) (http.Handler, error) {
 	cookies, err := newCookieJar(c.CookieKey, c.URL)
 	if err != nil {
@@ -121,7 +122,7 @@ func (h *host) discoverProvider(ctx context.Context) (*oidc.Provider, *oauth2.Co
 	}, nil
 }
 
-// ownPath matches the paths of the pages. Browsers would read //host and /\host as another site.
+// ownPath matches the web UI's paths. Browsers would read //host and /\host as another site.
 var ownPath = regexp.MustCompile(`^/([a-z0-9][a-z0-9./-]{0,200})?(\?[a-z0-9=&-]{0,200})?$`)
 
 func (h *host) beginLogin(ctx context.Context, w http.ResponseWriter, r *http.Request) error {
@@ -149,7 +150,7 @@ func (h *host) finishLogin(ctx context.Context, w http.ResponseWriter, r *http.R
 	}
 	h.deleteCookie(w, r, attemptCookieName(a.State))
 	if code := r.FormValue("error"); code != "" {
-		return a.problemFor(fmt.Errorf("The identity provider answered %s: %s", code, r.FormValue("error_description")))
+		return a.problemFor(fmt.Errorf("The identity provider returned %s: %s", code, r.FormValue("error_description")))
 	}
 	token, until, err := h.redeemCode(ctx, a, r.FormValue("code"))
 	if err == nil {

@@ -1,7 +1,7 @@
 // Copyright The Countersign Authors.
 // SPDX-License-Identifier: Apache-2.0
 
-// Package changes finds out who wrote and who reviewed the latest changes of a Git checkout, for kubectl
+// Package changes determines the authors and reviewers of the latest changes of a Git checkout, for kubectl
 // countersign attest. A change is a commit of the first-parent history, together with the commits that it
 // merges:
 //
@@ -9,7 +9,7 @@
 //	     \     /
 //	      x---y          x and y belong to M
 //
-// Anybody can write any name into a commit. So the package asks GitHub, GitLab or Gitea which accounts opened
+// Anyone can write any name into a commit. So the package asks GitHub, GitLab or Gitea which accounts opened
 // the pull request and pushed to it. The names in the commits count as further authors. If the Git host cannot
 // tell who pushed a change, that change has an unknown author.
 //
@@ -38,7 +38,7 @@ import (
 	"github.com/countersign/countersign/internal/approval/attestation"
 )
 
-// Anybody can write a commit message, so these bounds keep one commit from making attestations too large.
+// Anyone can write a commit message, so these bounds keep one commit from making attestations too large.
 const (
 	maxNames   = 100
 	maxTickets = 20
@@ -134,8 +134,8 @@ func Read(ctx context.Context, o Options) (r Result, err error) {
 			return r, err
 		}
 		for _, commit := range slices.Sorted(maps.Keys(h.trackedRenderings)) {
-			r.Warnings = append(r.Warnings, "the rendering "+commit+".yaml is refused, because Git tracks a file with that name, "+
-				"and so anybody could have written it. A bot's change in or after that commit needs a review")
+			r.Warnings = append(r.Warnings, "the rendering "+commit+".yaml is rejected, because Git tracks a file with that name, so any "+
+				"committer could have written it. A bot's change in or after that commit needs a review")
 		}
 	}
 
@@ -199,7 +199,7 @@ func (o Options) describeChange(c *change, ticketPattern *regexp.Regexp, commitP
 
 // setAccountsFromCommits uses the names in the commits as accounts, for a pipeline that cannot ask the host.
 func (c *change) setAccountsFromCommits(trustCommits bool) {
-	const noToken = "the pipeline had no token to ask the Git host"
+	const noToken = "the pipeline had no token to query the Git host"
 	c.accounts = c.namesInCommits()
 	c.mergers = c.authorAndCommitter()
 	c.whyNoReviewers = noToken
@@ -247,7 +247,7 @@ func (o Options) acceptedReviewers(c *change) (accounts []string, note string) {
 			return nil, "the bot " + account + " wrote a part of it, and a reviewer could control that bot"
 		}
 	}
-	// Anybody can create an account and a fork, so a reviewer could pose as an outside contributor.
+	// Anyone can create an account and a fork, so a reviewer could pose as an outside contributor.
 	for _, account := range c.accounts {
 		if c.fromFork && !slices.Contains(o.teamMembers, account) && !o.isTrustedBot(account) {
 			return nil, "it comes from a fork, and its author " + account + " is in no team that --team names"

@@ -74,7 +74,7 @@ type history struct {
 	complete bool
 	// age numbers the whole first-parent history, from 1 for the head. Every other commit has the age 0.
 	age map[string]int
-	// trackedRenderings has the changes for which somebody has committed a file COMMIT.yaml.
+	// trackedRenderings has the changes for which Git tracks a file COMMIT.yaml.
 	trackedRenderings map[string]bool
 }
 
@@ -225,7 +225,7 @@ func (dir checkout) rawAddresses(ctx context.Context, id string) (author, commit
 	return addresses["author"], addresses["committer"], err
 }
 
-// openCheckout returns the root of the checkout that contains a directory. It refuses a shallow clone.
+// openCheckout returns the root of the checkout that contains a directory. It rejects a shallow clone.
 func openCheckout(ctx context.Context, path string) (checkout, error) {
 	dir := checkout(path)
 	shallow, err := dir.git(ctx, "rev-parse", "--is-shallow-repository")
@@ -346,7 +346,7 @@ func (c commit) coAuthors() (names []string) {
 	return names
 }
 
-// namesInCommits returns everybody who wrote the change according to its commits.
+// namesInCommits returns all authors that the change's commits name.
 func (c *change) namesInCommits() []string {
 	names := c.coAuthors()
 	switch {

@@ -18,7 +18,7 @@ import (
 
 // gitea reads Gitea and Forgejo (https://docs.gitea.com/api). The activity feed of a repository has its pushes.
 //
-// Anybody who can merge can also declare that a commit is the result of a pull request, and the API does not tell that
+// Anyone who can merge can also declare that a commit is the result of a pull request, and the API does not tell that
 // from a real merge. So this type merges each pull request again, and compares the files.
 type gitea struct {
 	api

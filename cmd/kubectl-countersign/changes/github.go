@@ -122,7 +122,7 @@ func (g *gitHub) loadRepository(ctx context.Context, h *history) (defaultBranch 
 		for _, c := range batch {
 			pulls := data.Repository["c"+c.id].AssociatedPullRequests.Nodes
 			for _, pull := range pulls {
-				// Anybody can merge the same commit in a fork.
+				// Anyone can merge the same commit in a fork.
 				if !pull.MergedAt.IsZero() && strings.EqualFold(pull.BaseRepository.NameWithOwner, g.name) {
 					g.pulls[c.id] = append(g.pulls[c.id], pull.toPullRequest(len(pulls) < maxPulls))
 				}

@@ -18,8 +18,8 @@ import (
 	"time"
 )
 
-// gitLab reads merge requests, and pushes from https://docs.gitlab.com/api/events. A push of many branches at once has
-// no event, and a fork can be deleted. So the notes of a merge request add those who pushed while it was open.
+// gitLab reads merge requests, and pushes from https://docs.gitlab.com/api/events. A push that updates many branches
+// has no event, and a fork can be deleted. So the notes of a merge request add those who pushed while it was open.
 type gitLab struct {
 	api
 	server, name   string
@@ -92,7 +92,8 @@ type gitLabEvent struct {
 }
 
 const gitLabQuery = `query($path: ID!, $iids: [String!]) { project(fullPath: $path) { mergeRequests(iids: $iids, first: 20) { nodes {
-  iid notes(filter: ONLY_ACTIVITY, first: 100) { pageInfo { hasNextPage } nodes { systemNoteIconName body createdAt author { id username } } }
+  iid notes(filter: ONLY_ACTIVITY, first: 100) { pageInfo { hasNextPage }
+    nodes { systemNoteIconName body createdAt author { id username } } }
 } } } }`
 
 type gitLabDetails struct {

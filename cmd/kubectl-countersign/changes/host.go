@@ -98,7 +98,7 @@ type host interface {
 	// findPullRequests returns the pull requests of a change that arrived with the push. It also
 	// says whether the push added nothing to them.
 	findPullRequests(ctx context.Context, c *change, arrival *push) (requests []*pullRequest, onlyMerged bool)
-	// findPushers returns everybody who pushed to a pull request, and why that list can be incomplete.
+	// findPushers returns every account who pushed to a pull request, and why that list can be incomplete.
 	findPushers(ctx context.Context, r *pullRequest) (accounts []string, whyIncomplete string)
 	// fetchPullHeads fetches the heads of all pull requests. After a squash or a rebase, the checkout lacks them.
 	fetchPullHeads(ctx context.Context, h *history) error
@@ -185,8 +185,8 @@ func addAccountsFromHost(ctx context.Context, host host, h *history) error {
 	return host.requestError()
 }
 
-// addPullRequest adds everybody who opened a pull request, pushed to it or merged it. The first pull request of a change
-// provides its title.
+// addPullRequest adds every account that opened a pull request, pushed to it or merged it. The first pull request of a
+// change provides its title.
 func (c *change) addPullRequest(ctx context.Context, host host, r *pullRequest) {
 	pushers, whyIncomplete := host.findPushers(ctx, r)
 	c.title = cmp.Or(c.title, r.title)
@@ -356,11 +356,11 @@ func (a *api) sendRequest(ctx context.Context, address string, body []byte, opti
 	}
 	if resp.StatusCode != http.StatusOK {
 		text, _ := io.ReadAll(io.LimitReader(resp.Body, maxText))
-		a.err = fmt.Errorf("%s answers %s: %q", address, resp.Status, text)
+		a.err = fmt.Errorf("%s returned %s: %q", address, resp.Status, text)
 		return ""
 	}
 	if err := json.NewDecoder(resp.Body).Decode(into); err != nil {
-		a.err = fmt.Errorf("read the answer of %s: %w", address, err)
+		a.err = fmt.Errorf("read the response of %s: %w", address, err)
 		return ""
 	}
 	if m := nextPage.FindStringSubmatch(resp.Header.Get("Link")); m != nil {

@@ -12,8 +12,8 @@ import (
 	"time"
 )
 
-// findReviewers returns who approved a change that the host has merged, or why nobody did. If several pull
-// requests have brought it to the branch, a reviewer must have approved each of them.
+// findReviewers returns who approved a change that the host has merged, or why there is no reviewer. If
+// several pull requests have brought it to the branch, a reviewer must have approved each of them.
 //
 //guard:i6
 func (h *history) findReviewers(
@@ -32,7 +32,7 @@ func (h *history) findReviewers(
 	if len(accounts) > 0 {
 		return accounts, ""
 	}
-	return nil, cmp.Or(note, "nobody with write access approved its pull request")
+	return nil, cmp.Or(note, "no user with write access approved its pull request")
 }
 
 // findApprovers returns the people who saw what the merge of one pull request has changed, and why another review does not count.
@@ -81,7 +81,7 @@ func (h *history) listMergedChange(ctx context.Context, c *change, r *pullReques
 	if h.dir.isMergeResult(ctx, arrival.before, r.head, arrival.after) {
 		return h.dir.listChangedFiles(ctx, arrival.before, arrival.after)
 	}
-	if h.dir.isMergeResult(ctx, c.id+"^", r.head, c.id) { // a merge queue pushes several results at once
+	if h.dir.isMergeResult(ctx, c.id+"^", r.head, c.id) { // a merge queue pushes several results together
 		return h.dir.listChangedFiles(ctx, c.id+"^", c.id)
 	}
 	return "", errors.New("the commit is not the result of the merge")
@@ -148,7 +148,7 @@ func (h *history) checkShownChange(ctx context.Context, host host, r *pullReques
 // listOtherBases returns the commits that the host has compared a head with, apart from the one at the time of the merge. A
 // reviewer can keep a page open for long, so each comparison since the push of that head counts.
 //
-// For example, a pull request into main has the commits x and y. On Tuesday, somebody pushes x to main. The host now shows
+// For example, a pull request into main has the commits x and y. On Tuesday, a user pushes x to main. The host now shows
 // only y, but a reviewer can have seen x and y together, in which y cancels a part of x.
 //
 //guard:i6

@@ -55,11 +55,11 @@ func (p *plugin) attestCommand() *cobra.Command {
 	o := attestOptions{Options: changes.Options{Getenv: os.Getenv}}
 	cmd := &cobra.Command{
 		Use:   "attest (--key FILE | --statement) (--image IMAGE@sha256:DIGEST | --manifests FILE)",
-		Short: "Sign who wrote an image or manifests, in a pipeline",
+		Short: "Attest the authors of an image or manifests, in a pipeline",
 		Args:  cobra.NoArgs,
-		Long: "Sign who wrote an image or manifests, and print a ConfigMap with that attestation.\n\n" +
+		Long: "Attest the authors of an image or manifests, and print a ConfigMap with that attestation.\n\n" +
 			"The command reads a Git checkout with its full history, and needs no access to a cluster.\n" +
-			"With GITHUB_TOKEN, GITLAB_TOKEN, or GITEA_TOKEN and GITEA_SERVER_URL (also for Forgejo), it asks the host\n" +
+			"With GITHUB_TOKEN, GITLAB_TOKEN, or GITEA_TOKEN and GITEA_SERVER_URL (also for Forgejo), it asks the Git host\n" +
 			"who opened each pull request, who pushed to it, and who approved it.",
 		RunE: func(cmd *cobra.Command, _ []string) error { return p.attest(cmd, o) },
 	}
@@ -72,10 +72,10 @@ func (p *plugin) attestCommand() *cobra.Command {
 		"List only changes to this file or directory, relative to the root of the repository. "+
 			"Build or render from an export of these paths. Repeatable")
 	f.StringVar(&o.Checkout, "checkout", ".", "Directory of the Git checkout")
-	f.StringVar(&o.Repository, "repository", "", "Address of the repository. Defaults to the remote origin")
+	f.StringVar(&o.Repository, "repository", "", "URL of the repository. Defaults to the remote origin")
 	f.StringVar(&o.TicketPattern, "ticket-pattern", "",
 		"Regular expression that finds tickets in titles and messages. The default finds names like SHOP-42")
-	f.StringVar(&o.TicketURL, "ticket-url", "", "Page of a ticket, such as https://jira.example.com/browse/{id}")
+	f.StringVar(&o.TicketURL, "ticket-url", "", "URL of a ticket, such as https://jira.example.com/browse/{id}")
 	f.StringArrayVar(&o.Bots, "bot", nil,
 		"Account or email address of a bot that developers cannot control, such as github:deploy[bot]. Repeatable")
 	f.StringArrayVar(&o.Teams, "team", nil, "Team of the Git host whose reviewers a policy accepts, such as acme/reviewers. Repeatable")

@@ -39,8 +39,8 @@ func (o *auditOptions) addFlags(cmd *cobra.Command, formats ...string) *cobra.Co
 	cmd.Flags().StringVar(&o.from, "from", "", "First day in UTC, as in 2027-01-01, or a time in RFC 3339")
 	cmd.Flags().StringVar(&o.to, "to", "", "Last day in UTC, or a time in RFC 3339")
 	cmd.Flags().StringVar(&o.Head, "head", "",
-		"Hash of a record from an independent source, as export prints it. "+
-			"Without it, the plugin cannot detect that somebody rewrote the whole archive")
+		"Hash of a record from an independent source, as export prints it. Without it, the plugin cannot detect that the whole archive "+
+			"was rewritten")
 	cmd.Flags().StringArrayVar(&o.keyFiles, "attestation-key", nil,
 		"File with the public key of a pipeline, in PEM format, for the selected records. Repeatable. "+
 			"Defaults to the keys in the recorded policies")
@@ -66,7 +66,7 @@ func (o *auditOptions) addFlags(cmd *cobra.Command, formats ...string) *cobra.Co
 func (p *plugin) auditCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "audit",
-		Short: "Export and verify the AuditRecords, list the changes, and report what approvals cost",
+		Short: "Export and verify the audit trail, list changes, and report DORA metrics",
 		Args:  cobra.NoArgs,
 		RunE:  func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
@@ -151,7 +151,7 @@ func (p *plugin) auditReportCommand() *cobra.Command {
 	var o auditOptions
 	cmd := &cobra.Command{
 		Use:   "report DIR",
-		Short: "Verify an archive, and show what the approvals cost and what they catch",
+		Short: "Verify an archive, and report DORA metrics, approval times and rejections",
 		Args:  requireOneDirectory,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			collector := delivery.NewCollector(o.filter)
@@ -204,7 +204,7 @@ func (p *plugin) auditShowCommand() *cobra.Command {
 			selector := archive.Selector{Filter: o.filter}
 			switch {
 			case len(args) == 2:
-				selector.Record, _ = strconv.ParseInt(args[1], 10, 64) // 0 is refused below
+				selector.Record, _ = strconv.ParseInt(args[1], 10, 64) // 0 is rejected below
 			case len(args) == 3 && strings.Contains(args[1], "/"):
 				selector.Release = args[1]
 				selector.Epoch, _ = strconv.ParseInt(args[2], 10, 64)

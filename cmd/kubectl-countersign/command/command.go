@@ -62,7 +62,7 @@ func New(streams genericiooptions.IOStreams, terminal Terminal, connect session.
 		Use:   "kubectl-countersign",
 		Short: "Review, approve and roll back Releases",
 		Long: "Review, approve and roll back Releases.\n\n" +
-			"Plain kubectl can do the same: votes and requests are annotations on the Release.",
+			"Plain kubectl can do the same: approvals, rejections and requests are annotations on the Release.",
 		SilenceUsage:  true,
 		SilenceErrors: true,
 		Annotations:   map[string]string{cobra.CommandDisplayNameAnnotation: "kubectl countersign"},
@@ -94,16 +94,16 @@ func (p *plugin) addCommands(root *cobra.Command) {
 			root.AddCommand(cmd)
 		}
 	}
-	addGroup("For everybody:", p.statusCommand(), p.historyCommand(), p.logsCommand(), p.webCommand())
-	addGroup("For people on call:",
+	addGroup("For all users:", p.statusCommand(), p.historyCommand(), p.logsCommand(), p.webCommand())
+	addGroup("For on-call engineers:",
 		p.rollbackCommand(), p.reinstateCommand(), p.restartCommand(), p.breakGlassCommand(), p.endObservationCommand(),
 		p.pauseCommand("pause", "Pause a Release (rollbacks still work)", true),
 		p.withYesFlag(p.pauseCommand("resume", "Resume a paused Release", false)),
 	)
 	addGroup("For developers and pipelines:",
 		p.initCommand(), p.waitCommand(), p.runCommand(), p.attestCommand(),
-		p.withYesFlag(p.candidateCommand("abort", "Give up the candidate (users keep their version)", v1alpha2.AbortAnnotation)),
-		p.withYesFlag(p.candidateCommand("retry", "Retry a halted candidate without changes", v1alpha2.RetryAnnotation)),
+		p.withYesFlag(p.candidateCommand("abort", "Abort the candidate (the active version stays)", v1alpha2.AbortAnnotation)),
+		p.withYesFlag(p.candidateCommand("retry", "Retry a stopped candidate without changes", v1alpha2.RetryAnnotation)),
 	)
 	addGroup("For approvers:",
 		p.diffCommand(), p.explainCommand(), p.withdrawCommand(), p.commentCommand(), p.reviewCommand(),

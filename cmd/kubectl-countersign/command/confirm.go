@@ -34,7 +34,7 @@ func (p *plugin) askToConfirm(question, flag, advice string) error {
 
 // withYesFlag lets a person skip the question of confirmTraffic.
 func (p *plugin) withYesFlag(cmd *cobra.Command) *cobra.Command {
-	cmd.Flags().BoolVarP(&p.yes, "yes", "y", false, "Do not ask before the traffic moves")
+	cmd.Flags().BoolVarP(&p.yes, "yes", "y", false, "Skip the confirmation prompt")
 	return cmd
 }
 

@@ -17,13 +17,13 @@ var habits = map[string]string{
 	"get":           "To see a Release and its Pods: kubectl countersign status RELEASE",
 	"describe":      "To see a Release with its votes and policies: kubectl countersign explain RELEASE",
 	"list":          "To list the Releases: kubectl countersign status",
-	"dashboard":     "To open the web pages: kubectl countersign web",
+	"dashboard":     "To open the web UI: kubectl countersign web",
 	"set":           "Change your manifests or your own Deployment as usual. To see the result: kubectl countersign status RELEASE",
 	"create":        "To write a Release for your chart: kubectl countersign init",
 	"lint":          "To check a Release: kubectl apply --dry-run=server -f FILE",
-	"terminate":     "To give up the candidate and its checks: kubectl countersign abort RELEASE",
-	"notifications": "The platform team sets up Slack or Teams with the values of the chart (docs/operations/chat.md)",
-	"rollout":       "Leave out the word rollout, as in: kubectl countersign status RELEASE",
+	"terminate":     "To abort the candidate and its checks: kubectl countersign abort RELEASE",
+	"notifications": "The platform team configures Slack or Teams in the Helm values (docs/operations/chat.md)",
+	"rollout":       "Omit the word rollout, as in: kubectl countersign status RELEASE",
 }
 
 func addHabits(root *cobra.Command) {

@@ -55,9 +55,8 @@ func (p *plugin) initCommand() *cobra.Command {
 			return err
 		},
 	}
-	cmd.Long = cmd.Short + ".\n\n" +
-		"The Release lists the workloads, Services and hooks. Its comments explain each strategy, and say what stays outside the gate.\n" +
-		"It includes the checks that the namespace's ApprovalPolicies require.\n" +
+	cmd.Long = cmd.Short + ".\n\nThe Release lists the workloads, Services and hooks. Its comments explain each strategy, and say what " +
+		"no approval covers.\nIt includes the checks that the namespace's ApprovalPolicies require.\n" +
 		"The command changes nothing. With a file, it needs no cluster."
 	cmd.Flags().StringVarP(&file, "filename", "f", "", "File with the rendered manifests, or - for the standard input")
 	cmd.Flags().StringVar(&options.Name, "name", "", "Name of the Release. Defaults to the workloads' common prefix")

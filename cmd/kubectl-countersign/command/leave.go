@@ -42,10 +42,9 @@ func (p *plugin) leaveCommand() *cobra.Command {
 			"Remove Release %s from your manifests, or the next apply creates it again.", name)
 		return nil
 	}
-	cmd := p.newReleaseCommand("leave", "Delete a Release, and give its traffic back to your own Deployments", leave)
-	cmd.Long = cmd.Short + ".\n\n" +
-		"You need the ClusterRole countersign-release-owner, and the right to edit the application. Auditors see your name.\n" +
-		"The active Pods serve until yours are available. If the command is interrupted, run it again."
-	cmd.Flags().DurationVar(&timeout, "timeout", 15*time.Minute, "Fail after this time")
+	cmd := p.newReleaseCommand("leave", "Delete a Release, and return its traffic to your own Deployments", leave)
+	cmd.Long = cmd.Short + ".\n\nYou need the ClusterRole countersign-release-owner, and permission to edit the application. Auditors " +
+		"see your name.\nThe active Pods serve until yours are available. If the command is interrupted, run it again."
+	cmd.Flags().DurationVar(&timeout, "timeout", 15*time.Minute, "Timeout, such as 10m")
 	return p.withYesFlag(cmd)
 }

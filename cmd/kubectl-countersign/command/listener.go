@@ -16,14 +16,14 @@ import (
 	"github.com/countersign/countersign/internal/client/session"
 )
 
-// ListenLocally returns the pages for the person at this machine, and their address. Serve them with the listener.
+// ListenLocally returns the web UI for the local user, and its URL. Serve them with the listener.
 //
 // Other users of the machine and other sites can also connect to 127.0.0.1. So each path begins with a
 // secret. A cookie would not do, because browsers send it to all ports.
 func ListenLocally(s *session.Session, o pages.Options, port int) (_ net.Listener, _ http.Handler, address string, _ error) {
 	listener, err := net.Listen("tcp", fmt.Sprintf("127.0.0.1:%d", port))
 	if err != nil {
-		return nil, nil, "", fmt.Errorf("open the port of the pages: %w", err)
+		return nil, nil, "", fmt.Errorf("open the port of the web UI: %w", err)
 	}
 	host := listener.Addr().String()
 	secretPath := "/" + rand.Text()
@@ -32,7 +32,7 @@ func ListenLocally(s *session.Session, o pages.Options, port int) (_ net.Listene
 	handler := pages.Protect(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		prefix := r.URL.Path[:min(len(r.URL.Path), len(secretPath)+1)]
 		if r.Host != host || subtle.ConstantTimeCompare([]byte(prefix), []byte(secretPath+"/")) != 1 {
-			http.Error(w, "Use the address that kubectl countersign web has printed.", http.StatusForbidden)
+			http.Error(w, "Use the URL that kubectl countersign web has printed.", http.StatusForbidden)
 			return
 		}
 		routes.ServeHTTP(w, r)

@@ -58,7 +58,7 @@ func (p *plugin) logsCommand() *cobra.Command {
 		})
 
 		kubectl := exec.CommandContext(ctx, cmp.Or(os.Getenv("KUBECTL_PATH"), "kubectl"), arguments...)
-		kubectl.Args[0] = "kubectl" // With k3s, that path is a program that acts as kubectl only under this name.
+		kubectl.Args[0] = "kubectl" // With k3s, that path is a binary that acts as kubectl only under this name.
 		kubectl.Stdout = p.Out
 		kubectl.Stderr = p.ErrOut
 		if err := kubectl.Run(); err != nil && ctx.Err() == nil {
@@ -66,13 +66,13 @@ func (p *plugin) logsCommand() *cobra.Command {
 		}
 		return nil
 	}
-	cmd = p.newReleaseCommand("logs", "Print the logs of the Pods that have the traffic, or of the candidate", withRelease(run))
+	cmd = p.newReleaseCommand("logs", "Print the logs of the active Pods, or of the candidate", withRelease(run))
 	flags := cmd.Flags()
 	flags.BoolVar(&ofCandidate, "candidate", false, "Print the logs of the candidate")
 	flags.StringVar(&workload, "workload", "", "Print only the logs of this Deployment or CronJob")
-	flags.BoolP("follow", "f", false, "Keep printing new lines")
+	flags.BoolP("follow", "f", false, "Stream the logs")
 	flags.BoolP("previous", "p", false, "Print the logs of the containers before their last restart")
-	flags.StringP("container", "c", "", "Name of the container. By default, the first one")
+	flags.StringP("container", "c", "", "Name of the container. Defaults to the first one")
 	flags.Duration("since", 0, "Print only lines that are newer than this, such as 10m")
 	flags.Int("tail", -1, "Print only this many lines of each Pod. By default, all lines")
 	return cmd

@@ -44,8 +44,8 @@ func (p *plugin) statusCommand() *cobra.Command {
 		},
 	}
 	chosen.addFlags(cmd)
-	cmd.Flags().BoolVar(&partial, "partial", false, "Succeed even if a cluster does not answer")
-	cmd.Flags().BoolVarP(&watch, "watch", "w", false, "Update the state after each change")
+	cmd.Flags().BoolVar(&partial, "partial", false, "Succeed even if a cluster is unreachable")
+	cmd.Flags().BoolVarP(&watch, "watch", "w", false, "Watch for changes")
 	return cmd
 }
 
@@ -122,7 +122,7 @@ func (p *plugin) explainCommand() *cobra.Command {
 		}
 		return p.printReport(view.ReportOf(w))
 	}
-	return p.newReleaseCommand("explain", "Show why each vote counts or not, and who can still approve", withWorld(explain))
+	return p.newReleaseCommand("explain", "Show which approvals and rejections count, and who can still approve", withWorld(explain))
 }
 
 func (p *plugin) diffCommand() *cobra.Command {

@@ -45,7 +45,7 @@ func (p *plugin) rollbackCommand() *cobra.Command {
 		}
 		return p.sendRequest(ctx, s, rel, v1alpha2.RollbackAnnotation, session.WithReason(request, o.batch.Comment), confirmation)
 	}
-	cmd := p.newReleaseCommand("rollback", "Give users the previous version again (needs no approval)", withRelease(rollBack))
+	cmd := p.newReleaseCommand("rollback", "Roll back to the previous version (needs no approval)", withRelease(rollBack))
 	cmd.Aliases = []string{"undo"} // as in kubectl rollout undo
 	cmd.Flags().Func("to-revision", "", func(string) error {
 		return errors.New("a rollback goes only to the previous version. For an older one, apply its manifests and get them approved")
@@ -57,7 +57,7 @@ func (p *plugin) rollbackCommand() *cobra.Command {
 }
 
 func (p *plugin) reinstateCommand() *cobra.Command {
-	const short = "Give users a rolled-back version again, if its rollback was a mistake"
+	const short = "Reinstate a rolled-back version, if its rollback was a mistake"
 	return p.withYesFlag(p.newReleaseCommand("reinstate", short, withRelease(p.reinstate)))
 }
 
@@ -83,8 +83,8 @@ func (p *plugin) endObservationCommand() *cobra.Command {
 				rel.Name, wording.PluginCommand(rel, "status"))
 		}
 		versions := summary.VersionsOf(&rel.Status)
-		p.printLine("%s will replace the Pods of %s. The operator then no longer rolls back by itself, "+
-			"and a rollback has to start Pods first.", versions.Candidate, versions.Previous)
+		p.printLine("%s will replace the Pods of %s. The operator then no longer rolls back automatically, and a rollback has to start "+
+			"Pods first.", versions.Candidate, versions.Previous)
 		p.printLine("If %s is broken, roll back instead, which also lets %s start: %s",
 			versions.Active, versions.Candidate, wording.PluginCommand(rel, "rollback"))
 		if !yes {
@@ -98,8 +98,8 @@ func (p *plugin) endObservationCommand() *cobra.Command {
 		request := rel.Status.Active.EndObservationRequest()
 		return p.sendRequest(ctx, s, rel, v1alpha2.EndObservationAnnotation, request, "Requested to end the observation.")
 	}
-	cmd := p.newReleaseCommand("end-observation", "End the observation, so that a waiting fix starts now", withRelease(end))
-	cmd.Flags().BoolVar(&yes, "yes", false, "End the observation without a question")
+	cmd := p.newReleaseCommand("end-observation", "End the observation period, so that a hotfix starts now", withRelease(end))
+	cmd.Flags().BoolVar(&yes, "yes", false, "Skip the confirmation prompt")
 	return cmd
 }
 
@@ -131,8 +131,8 @@ func (p *plugin) runCommand() *cobra.Command {
 	return cmd
 }
 
-// candidateCommand sends a request about the candidate. The webhook refuses requests that
-// are not possible in the current phase.
+// candidateCommand sends a request about the candidate. The webhook denies requests that are not possible in
+// the current phase.
 func (p *plugin) candidateCommand(verb, short, key string) *cobra.Command {
 	return p.newReleaseCommand(verb, short, withRelease(func(ctx context.Context, s *session.Session, rel *v1alpha2.Release) error {
 		c := rel.Status.Candidate

@@ -41,7 +41,7 @@ func (p *plugin) restoreCommand() *cobra.Command {
 	}
 	cmd.Flags().BoolVarP(&everywhere, "all-namespaces", "A", false, "Confirm the Releases of all namespaces")
 	cmd.Flags().BoolVar(&yes, "yes", false,
-		"Do not ask. Use it only if no tenant could write to the cluster before Countersign was installed")
+		"Skip the prompt. Use it only if no tenant could write to the cluster before Countersign was installed")
 	return cmd
 }
 
@@ -65,7 +65,7 @@ func (p *plugin) confirmRestores(ctx context.Context, s *session.Session, select
 	}
 	err := table.Flush()
 	if !yes {
-		const question = "These revisions become active without votes. Do they come from your backup?"
+		const question = "These revisions become active without approval. Do they come from your backup?"
 		err = errors.Join(err, p.askToConfirm(question, "--yes", "Check that these revisions come from your backup, then add --yes"))
 	}
 	if err != nil {

@@ -29,9 +29,9 @@ type selection struct {
 
 func (o *selection) addFlags(cmd *cobra.Command) {
 	cmd.Flags().StringVarP(&o.labelSelector, "selector", "l", "",
-		"Choose the Releases with these labels, for example app.kubernetes.io/part-of=shop")
-	cmd.Flags().BoolVarP(&o.allNamespaces, "all-namespaces", "A", false, "Choose Releases in all namespaces")
-	cmd.Flags().StringSliceVar(&o.contexts, "contexts", nil, "Choose Releases in these contexts of your kubeconfig, for example prod,dr")
+		"Select Releases by label, for example app.kubernetes.io/part-of=shop")
+	cmd.Flags().BoolVarP(&o.allNamespaces, "all-namespaces", "A", false, "Select Releases in all namespaces")
+	cmd.Flags().StringSliceVar(&o.contexts, "contexts", nil, "Select Releases in these contexts of your kubeconfig, for example prod,dr")
 }
 
 // namesOneRelease reports whether the user has named exactly one Release.
@@ -94,7 +94,7 @@ func (p *plugin) newSelectionCommand(use, short string, run func(context.Context
 	return cmd
 }
 
-// requireChoice refuses a command line that chooses no Release, or that has contradicting flags.
+// requireChoice rejects a command line that chooses no Release, or that has contradicting flags.
 func (o *selection) requireChoice(cmd *cobra.Command, args []string) error {
 	if len(args) == 0 && o.labelSelector == "" && !o.allNamespaces {
 		return fmt.Errorf("a Release name, --selector or --all-namespaces is required\nUsage: kubectl countersign %s", cmd.Use)
@@ -201,10 +201,10 @@ func (p *plugin) readClusters(ctx context.Context, o *selection, names []string,
 	return clusters
 }
 
-// validateFlags refuses flags that contradict each other, and returns the selector.
+// validateFlags rejects flags that contradict each other, and returns the selector.
 func (o *selection) validateFlags(cmd *cobra.Command, args []string) (labels.Selector, error) {
 	if len(args) > 0 && o.labelSelector != "" {
-		return nil, errors.New("names and --selector exclude each other\nUse only one of them")
+		return nil, errors.New("names and --selector are mutually exclusive\nUse only one of them")
 	}
 	// An empty value is often an unset variable of a script. It must not choose the current cluster, or all Releases.
 	contextsAreEmpty := cmd.Flags().Changed("contexts") && len(o.contexts) == 0
@@ -216,8 +216,8 @@ func (o *selection) validateFlags(cmd *cobra.Command, args []string) (labels.Sel
 	}
 	for _, flag := range []string{"context", "cluster", "server", "token"} {
 		if len(o.contexts) > 0 && cmd.Flags().Changed(flag) {
-			return nil, fmt.Errorf("--contexts and --%s exclude each other\n"+
-				"Each context of your kubeconfig has its own cluster and login", flag)
+			return nil, fmt.Errorf("--contexts and --%s are mutually exclusive\n"+
+				"Each context of your kubeconfig has its own cluster and user", flag)
 		}
 	}
 	selector, err := labels.Parse(o.labelSelector)

@@ -55,15 +55,15 @@ func (p *plugin) acceptSeveralReleases(cmd *cobra.Command, o *batchOptions) *cob
 		"Full digest of each candidate that you reviewed, separated by commas. "+
 			"Without it, the plugin shows what it would do, and asks you to confirm")
 	cmd.Flags().BoolVar(&o.batch.Partial, "partial", false,
-		"Continue with the other Releases if some would refuse, or if a cluster does not answer")
+		"Continue with the other Releases if some would deny the request, or a cluster is unreachable")
 	return cmd
 }
 
 // runBatch evaluates the selection once, shows it, asks once, and sends the decision to exactly those Releases.
 //
-// For example, kubectl countersign approve -l team=shop finds the Releases cart and search. The plugin shows their changes,
-// sends both votes as a dry run, and asks. After the answer, it reads cart and search again and repeats the dry run,
-// because a candidate can have changed meanwhile. If cart would refuse the vote, search gets no vote either, except with --partial.
+// For example, kubectl countersign approve -l team=shop finds the Releases cart and search. The plugin shows their changes, sends
+// both votes as a dry run, and asks. After the answer, it reads cart and search again and repeats the dry run, because a candidate
+// can have changed meanwhile. If cart would deny the vote, search gets no vote either, except with --partial.
 func (p *plugin) runBatch(cmd *cobra.Command, o *batchOptions, args []string) error {
 	ctx := cmd.Context()
 	b := &o.batch
@@ -77,7 +77,7 @@ func (p *plugin) runBatch(cmd *cobra.Command, o *batchOptions, args []string) er
 	}
 	o.addReleases(ctx, clusters)
 
-	// A user who names digests has already reviewed the candidates. Everybody else sees the changes now.
+	// A user who names digests has already reviewed the candidates. Other users see the changes now.
 	hasDigests := len(o.digests) > 0
 	switch {
 	case hasDigests:

@@ -26,7 +26,7 @@ func (p *plugin) tryCommand() *cobra.Command {
 			return err
 		}
 		if trial.State == v1alpha2.CheckInconclusive {
-			return errors.New("the CheckTemplate got no clear answer")
+			return errors.New("the CheckTemplate got no clear response")
 		}
 		return nil
 	}

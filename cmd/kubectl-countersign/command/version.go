@@ -31,12 +31,12 @@ func (p *plugin) versionCommand() *cobra.Command {
 			return err
 		},
 	}
-	cmd.Flags().BoolVar(&offline, "client", false, "Do not ask the cluster")
+	cmd.Flags().BoolVar(&offline, "client", false, "Print only the plugin's version")
 	return cmd
 }
 
 // operatorVersion reads the version beside the result of the self-test. Only administrators and auditors may
-// read that object, so everybody else gets the version from a Release of their namespace.
+// read that object, so other users get the version from a Release of their namespace.
 func (p *plugin) operatorVersion(ctx context.Context) (string, error) {
 	s, err := p.connect()
 	if err != nil {
@@ -54,7 +54,7 @@ func (p *plugin) operatorVersion(ctx context.Context) (string, error) {
 	return releases[0].Status.OperatorVersion, nil
 }
 
-// warnIfVersionDiffers warns if the plugin does not fit the operator, once for each command. It does not refuse, because a
+// warnIfVersionDiffers warns if the plugin does not fit the operator, once for each command. It does not fail, because a
 // rollback must always work.
 func (p *plugin) warnIfVersionDiffers(operator string) {
 	if problem := view.VersionProblem(operator); problem != "" {

@@ -18,13 +18,14 @@ import (
 func (p *plugin) voteCommand(verb session.Verb, short string) *cobra.Command {
 	o := &batchOptions{batch: session.Batch{Verb: verb}}
 	cmd := &cobra.Command{Use: string(verb) + " RELEASE", Short: short}
-	cmd.Flags().StringVarP(&o.batch.Comment, "comment", "m", "", "Comment on your vote, in one line")
+	cmd.Flags().StringVarP(&o.batch.Comment, "comment", "m", "", "Comment on your decision, in one line")
 	return p.acceptSeveralReleases(cmd, o)
 }
 
 // withdrawCommand also removes a vote on an earlier candidate.
 func (p *plugin) withdrawCommand() *cobra.Command {
-	cmd := p.newReleaseCommand("withdraw", "Withdraw your vote", func(ctx context.Context, s *session.Session, name string) error {
+	cmd := p.newReleaseCommand("withdraw", "Withdraw your approval or "+
+		"rejection", func(ctx context.Context, s *session.Session, name string) error {
 		rel, slot, err := s.OwnVote(ctx, name)
 		if err != nil {
 			return err
@@ -51,7 +52,8 @@ func (p *plugin) withdrawCommand() *cobra.Command {
 
 func (p *plugin) commentCommand() *cobra.Command {
 	var message string
-	cmd := p.newReleaseCommand("comment", "Add a comment to your vote", func(ctx context.Context, s *session.Session, name string) error {
+	cmd := p.newReleaseCommand("comment", "Add a comment to your approval or "+
+		"rejection", func(ctx context.Context, s *session.Session, name string) error {
 		if message == "" {
 			return fmt.Errorf("a comment is required\nUsage: kubectl countersign comment %s -n %s -m \"...\"", name, s.Namespace)
 		}

@@ -67,8 +67,8 @@ func (p *plugin) waitCommand() *cobra.Command {
 	cmd.Long = cmd.Short + ".\n\n" +
 		"The exit code is 2 after the timeout, 3 after a veto, and 4 if the Release cannot continue for another reason."
 	cmd.Flags().StringVar(&state, "for", "released",
-		"State to wait for: tested (it only waits for people), released (it has the traffic) or stable (its observation has ended)")
-	cmd.Flags().DurationVar(&timeout, "timeout", 0, "Fail after this time. By default, wait without a limit")
+		"State to wait for: tested (it only awaits approval), released (it has the traffic) or stable (its observation has ended)")
+	cmd.Flags().DurationVar(&timeout, "timeout", 0, "Timeout, such as 10m. By default, there is none")
 	return cmd
 }
 
@@ -116,7 +116,7 @@ func (p *plugin) reportReachedState(ctx context.Context, chosen chosenRelease, s
 			p.printLine("Warning: %s", wording.OneLine(warning))
 		}
 		if state == "tested" && (&view.World{Release: *rel}).Unstarted() {
-			state = "ready for votes. It is not tested, because it starts after the approval"
+			state = "ready for approval. It is not tested, because it starts after the approval"
 		}
 	}
 	p.printLine("The newest revision of Release %s is %s.", chosen.label(), state)

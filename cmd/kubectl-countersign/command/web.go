@@ -22,7 +22,7 @@ func (p *plugin) webCommand() *cobra.Command {
 	var open bool
 	cmd := &cobra.Command{
 		Use:               "web [RELEASE]",
-		Short:             "Review and approve Releases in your browser",
+		Short:             "Review and approve Releases in the web UI",
 		ValidArgsFunction: p.completeName,
 		Args:              cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -44,7 +44,7 @@ func (p *plugin) webCommand() *cobra.Command {
 			if len(args) == 1 {
 				address += s.Namespace + "/" + releaseNameOf(args[0])
 			}
-			p.printLine("Open %s\nKeep this address private: it lets people on this machine vote as %s. Press Ctrl+C to stop.",
+			p.printLine("Open %s\nKeep this URL private: it lets any user of this machine vote as %s. Press Ctrl+C to stop.",
 				address, person.User)
 			if open {
 				removeFile := p.openBrowser(address)
@@ -63,7 +63,7 @@ func (p *plugin) webCommand() *cobra.Command {
 func (p *plugin) openBrowser(address string) (removeFile func()) {
 	warn := func(err error) {
 		if err != nil {
-			_, _ = fmt.Fprintf(p.ErrOut, "Cannot start a browser, so open the address yourself: %v\n", err)
+			_, _ = fmt.Fprintf(p.ErrOut, "Cannot start a browser, so open the URL yourself: %v\n", err)
 		}
 	}
 	file, err := os.CreateTemp("", "countersign-*.html")

@@ -1,7 +1,7 @@
 // Copyright The Countersign Authors.
 // SPDX-License-Identifier: Apache-2.0
 
-// Package scaffold writes the Release for the manifests of an application. It needs no cluster:
+// Package scaffold generates the Release for the manifests of an application. It needs no cluster:
 //
 //	manifests, err := scaffold.Read(file)
 //	text, err := scaffold.Write(manifests, scaffold.Options{})
@@ -263,10 +263,10 @@ func (a *application) nameUnmanagedWorkloads() {
 		}
 		switch KindOf(object) {
 		case "StatefulSet", "DaemonSet", "ReplicaSet", "Pod":
-			a.leaveOutside(object, "changes at once, and Countersign does not roll it back.")
+			a.leaveOutside(object, "changes immediately, and Countersign does not roll it back.")
 		case "Deployment", "CronJob":
 			if isHook(object) {
-				a.leaveOutside(object, "is a hook, and only a Job can be a step.")
+				a.leaveOutside(object, "is a hook, and only a Job can be a pre-promotion Job.")
 			} else if hasLongName(object) {
 				a.leaveOutside(object, fmt.Sprintf("needs a name with at most %d characters.", v1alpha2.MaxName))
 			}

@@ -86,9 +86,9 @@ func TestWholeChart(t *testing.T) {
 		job("shop-test", "helm.sh/hook: test")
 	const want = `# These objects stay outside the gate, so no approval covers them:
 # - Job shop-smoke runs after the promotion.
-#   A step or a check can name it if you make it a Sync hook.
-# - Job shop-seed runs only at the installation, before anybody has approved.
-# - StatefulSet cache changes at once, and Countersign does not roll it back.
+#   A pre-promotion Job or a check can name it if you make it a Sync hook.
+# - Job shop-seed runs only at the installation, before any approval.
+# - StatefulSet cache changes immediately, and Countersign does not roll it back.
 apiVersion: countersign.dev/v1alpha2
 kind: Release
 metadata:
@@ -105,17 +105,17 @@ spec:
   services:
   - {name: shop}
   - {name: shop-api}
-  # If a Job gets a new name with each upgrade, replace the end of that name with a star.
+  # If a Job gets a new name with each upgrade, replace the end of that name with *.
   # A hook that helm install does not create in time is optional, so that the first promotion does not wait for it.
   prePromotionJobs:
   - {name: schema, jobRef: {name: shop-schema, optional: true}}
   - {name: migrate, jobRef: {name: shop-migrate-*, optional: true}}
-  # As a step, this post-upgrade hook runs before the switch.
+  # As a pre-promotion Job, this post-upgrade hook runs before the switch.
   # If it tests the new version, it belongs here instead:
   # checks.postPromotion: [{name: index, jobRef: {name: shop-index, optional: true}}]
   - {name: index, jobRef: {name: shop-index, optional: true}}
   # The Pods need these objects, which the manifests lack.
-  # If a step creates an object, list it as live:
+  # If a pre-promotion Job creates an object, list it as live:
   # config:
   #   live:
   #   - {kind: Secret, name: key}
@@ -186,11 +186,11 @@ func TestWrite(t *testing.T) {
 		{name: "time in a name", input: shop + job("migrate-2027-01-15-18", preUpgrade), has: "{name: migrate-*, "},
 		{name: "hash in a name", input: shop + job("migrate-fa81c0de", preUpgrade), has: "{name: migrate-*, "},
 		{name: "word with a digit", input: shop + job("create-s3", preUpgrade), has: "jobRef: {name: create-s3, "},
-		{name: "numbered hooks", input: shop + job("migrate-1", preUpgrade) + job("migrate-2", preUpgrade), has: "jobRef: {name: migrate-2, ", lacks: "*"},
+		{name: "numbered hooks", input: shop + job("migrate-1", preUpgrade) + job("migrate-2", preUpgrade), has: "jobRef: {name: migrate-2, ", lacks: "migrate-*"},
 		{name: "hook of each version", input: shop + job("migrate", "helm.sh/hook: 'pre-install,pre-upgrade'"), has: "jobRef: {name: migrate}", lacks: "optional"},
 		{name: "generateName", input: shop + job("'', generateName: migrate-", preUpgrade), has: "{name: migrate-*, "},
 		{name: "plain Job", input: shop + job("migrate", ""), has: "for every revision, add it to spec.prePromotionJobs:\n#   - {name: migrate, jobRef: {name: migrate}}", lacks: "  prePromotionJobs:"},
-		{name: "deleted account", input: shop + job("migrate", preUpgrade) + deletedAccount, has: "cannot be a step", lacks: "prePromotionJobs:"},
+		{name: "deleted account", input: shop + job("migrate", preUpgrade) + deletedAccount, has: "cannot be a pre-promotion Job", lacks: "prePromotionJobs:"},
 		{name: "too many hooks", input: shop + nineHooks, has: "Job hook-i needs another Release", lacks: "{name: hook-i}"},
 	} {
 		t.Run(row.name, func(t *testing.T) {

@@ -31,11 +31,11 @@ func (a *application) addSteps() {
 		switch time := hook.TimeOf(job); {
 		case time == hook.AtOtherEvents: // such as helm test, which is no part of a new version
 		case time == hook.AtInstallation:
-			a.leaveOutside(job, "runs only at the installation, before anybody has approved.")
+			a.leaveOutside(job, "runs only at the installation, before any approval.")
 		case time == hook.AfterSync:
-			a.leaveOutside(job, "runs after the promotion. A step or a check can name it if you make it a Sync hook.")
+			a.leaveOutside(job, "runs after the promotion. A pre-promotion Job or a check can name it if you make it a Sync hook.")
 		case problem != "":
-			a.leaveOutside(job, "cannot be a step. "+problem+".")
+			a.leaveOutside(job, "cannot be a pre-promotion Job. "+problem+".")
 		case time == hook.NoHook:
 			a.leaveOutside(job, "runs immediately. "+
 				"To run it after the approval, and for every revision, add it to spec.prePromotionJobs:\n"+
@@ -51,7 +51,7 @@ func (a *application) addSteps() {
 	if len(steps) == 0 {
 		return
 	}
-	a.addComment("If a Job gets a new name with each upgrade, replace the end of that name with a star.")
+	a.addComment("If a Job gets a new name with each upgrade, replace the end of that name with *.")
 	if slices.ContainsFunc(steps, func(step entry) bool { return !hook.PrecedesInstallation(step.object) }) {
 		a.addComment("A hook that helm install does not create in time is optional, so that the first promotion does not wait for it.")
 	}
@@ -60,7 +60,7 @@ func (a *application) addSteps() {
 }
 
 func (a *application) explainPostUpgrade(job Object, pattern string) string {
-	const runsEarlier = "As a step, this post-upgrade hook runs before the switch."
+	const runsEarlier = "As a pre-promotion Job, this post-upgrade hook runs before the switch."
 	if len(a.serving) == 0 { // checks need a Service
 		return runsEarlier
 	}
@@ -116,7 +116,7 @@ func (a *application) nameMissingConfig() {
 	if len(missing) == 0 {
 		return
 	}
-	a.addComment("The Pods need these objects, which the manifests lack. If a step creates an object, list it as live:")
+	a.addComment("The Pods need these objects, which the manifests lack. If a pre-promotion Job creates an object, list it as live:")
 	a.addLine("# config:")
 	a.addLine("#   live:")
 	slices.SortFunc(missing, v1alpha2.ConfigRef.Compare)

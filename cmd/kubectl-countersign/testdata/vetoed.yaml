@@ -237,7 +237,7 @@ status:
     slot: bob
     time: "2026-12-27T10:39:42Z"
     user: bob@example.com
-    why: it blocks the candidate; it counts until the voter withdraws it or the release
+    why: it blocks the candidate; it counts until the user withdraws it or the release
       changes
   waitingFor: a new version, or bob@example.com to withdraw the veto
   writes: 14

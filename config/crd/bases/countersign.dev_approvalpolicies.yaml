@@ -36,10 +36,9 @@ spec:
     schema:
       openAPIV3Schema:
         description: |-
-          ApprovalPolicy defines who must approve the Releases of some namespaces, and when
-          they may be promoted. If several policies cover a namespace, a promotion must satisfy
-          all of them. A policy without rules only restricts what other policies allow, for example with
-          requirements or windows.
+          ApprovalPolicy defines who must approve the Releases in a set of namespaces, and when they may be
+          promoted. If several policies cover a namespace, a promotion must satisfy all of them. A policy
+          without rules only restricts what other policies allow, for example with requirements or windows.
         properties:
           apiVersion:
             description: |-
@@ -64,13 +63,13 @@ spec:
             properties:
               adoptions:
                 description: |-
-                  adoptions lists the namespaces whose running applications are moving to Releases. Until the given time, Kubernetes can
-                  replace the Pods that ran when you added the entry, even if unmanagedWorkloads refuses them. If an author of the first
-                  candidate is unknown, it needs one more approval, even if unknownAuthorPolicy is Deny. The same holds for a ConfigMap or
-                  Secret of the previous revision that a candidate uses again. Defaults to none.
+                  adoptions lists the namespaces whose running applications are migrating to Releases. Until the given time, Kubernetes
+                  can replace the Pods that ran when you added the entry, even if unmanagedWorkloads denies them. If an author of the
+                  first candidate is unknown, it needs one more approval, even if unknownAuthorPolicy is Deny. The same holds for a
+                  ConfigMap or Secret of the previous revision that a candidate reuses. Defaults to none.
                 items:
                   description: Adoption gives the applications that already run in
-                    a namespace the time to get their Releases.
+                    a namespace time to migrate to Releases.
                   properties:
                     namespace:
                       description: namespace is the name of one namespace that the
@@ -95,13 +94,13 @@ spec:
               audit:
                 description: |-
                   audit defines what the AuditRecord of a promotion keeps, in addition to its evidence. By default, it
-                  has the names of the changed keys of ConfigMaps, and none of their values.
+                  has the names of changed ConfigMap keys, but not their values.
                 properties:
                   configMapDiffBytes:
                     description: |-
-                      configMapDiffBytes is how many bytes of the changed lines of ConfigMaps an AuditRecord keeps. ConfigMaps
-                      can hold personal data, and nobody can remove it from the archive. If several policies apply, the largest
-                      value counts. Defaults to 0.
+                      configMapDiffBytes is how many bytes of the ConfigMap diff an AuditRecord keeps. ConfigMaps can contain
+                      personal data, which cannot be removed from the archive. If several policies apply, the largest value
+                      applies. Defaults to 0.
                     format: int32
                     maximum: 262144
                     minimum: 0
@@ -109,16 +108,14 @@ spec:
                 type: object
               breakGlass:
                 description: |-
-                  breakGlass allows people on call to promote a candidate in an emergency, without
-                  the missing approvals. Every policy with rules or windows must set it and allow
-                  the person. A policy that only restricts can set it to allow fewer people. By
-                  default, break-glass is disabled.
+                  breakGlass allows on-call engineers to promote a candidate in an emergency, without the
+                  missing approvals. Every policy with rules or windows must set it and allow the user. A
+                  restrict-only policy can set it to allow fewer users. By default, break-glass is disabled.
                 properties:
                   groups:
                     description: |-
-                      groups lists the groups whose members may use break-glass, by the names that the
-                      API server uses. Authors of the revision cannot use it. If an author is unknown,
-                      two of these people have to request it.
+                      groups lists the groups whose members may use break-glass, by Kubernetes group name. Authors
+                      of the revision cannot use it. If an author is unknown, two members must request it.
                     items:
                       maxLength: 253
                       minLength: 1
@@ -130,10 +127,9 @@ spec:
                   reviewWithin:
                     default: 48h
                     description: |-
-                      reviewWithin is the time in which another person must review a use of
-                      break-glass, from 1m to 720h. After that, the condition ReviewPending has the
-                      reason ReviewOverdue. Approvals promote no other candidate until the review.
-                      Defaults to 48h.
+                      reviewWithin is the deadline for another person to review a use of break-glass, from 1m to
+                      720h. After that, the condition ReviewPending has the reason ReviewOverdue. Approvals promote
+                      no other candidate until the review. Defaults to 48h.
                     type: string
                 required:
                 - groups
@@ -141,11 +137,11 @@ spec:
               changeFreeze:
                 description: |-
                   changeFreeze blocks all promotions that the policy covers, even with all approvals.
-                  People can still vote, and rollbacks still work. By default, there is no freeze.
+                  Approvals, rejections and rollbacks still work. By default, there is no freeze.
                 properties:
                   reason:
-                    description: 'reason tells people why, for example "INC-4711:
-                      database restore".'
+                    description: 'reason explains the freeze to users, for example
+                      "INC-4711: database restore".'
                     maxLength: 256
                     minLength: 1
                     pattern: ^[^\x00-\x1f\x7f]+$
@@ -155,9 +151,9 @@ spec:
                 type: object
               namespaces:
                 description: |-
-                  namespaces lists the namespaces that the policy covers, by name. A star matches
-                  any characters, as in prod-*. Labels of a namespace do not matter, because anyone
-                  who may change them could opt out.
+                  namespaces lists the namespaces that the policy covers, by name. The wildcard * matches any
+                  characters, as in prod-*. There is no label selector, because anyone who can label a
+                  namespace could opt out.
                 items:
                   maxLength: 63
                   minLength: 1
@@ -169,9 +165,9 @@ spec:
                 x-kubernetes-list-type: set
               people:
                 description: |-
-                  people lists people who have several accounts. Their approvals count once. If
-                  one account changed a Release, none of the person's accounts can approve it. By
-                  default, each account counts as a person of its own.
+                  people lists people who have several accounts. Their approvals count once. If one account
+                  changed a Release, none of the person's accounts can approve it. By default, each account is
+                  a separate person.
                 items:
                   description: Person is one human with several accounts.
                   properties:
@@ -182,8 +178,8 @@ spec:
                       type: string
                     users:
                       description: |-
-                        users lists the accounts of the person: the names that the API server uses, accounts of
-                        Git hosts such as github:alice#583231, and the email addresses in their commits.
+                        users lists the person's accounts: Kubernetes usernames, Git host accounts such as
+                        github:alice#583231, and commit email addresses.
                       items:
                         maxLength: 253
                         minLength: 1
@@ -221,8 +217,8 @@ spec:
                     properties:
                       images:
                         description: |-
-                          images lists the images that need an attestation, without tag or digest. A star matches any
-                          characters, as in registry.example.com/shop/*. Approvers see all other images as vendor images. Defaults to none.
+                          images lists the images that need an attestation, without tag or digest. The wildcard * matches any characters,
+                          as in registry.example.com/shop/*. Approvers see all other images as vendor images. Defaults to none.
                         items:
                           maxLength: 256
                           minLength: 1
@@ -247,8 +243,8 @@ spec:
                         x-kubernetes-list-type: set
                       ticketPattern:
                         description: |-
-                          ticketPattern is a regular expression (RE2), such as ^SHOP-[0-9]+$. Each new change has to name a
-                          ticket that matches it. By default, changes need no ticket.
+                          ticketPattern is a regular expression (RE2), such as ^SHOP-[0-9]+$. Each new change must
+                          reference a ticket that matches it. By default, changes need no ticket.
                         maxLength: 256
                         type: string
                     required:
@@ -261,8 +257,8 @@ spec:
                         && self.manifests
                   checkTemplates:
                     description: |-
-                      checkTemplates lists the CheckTemplates that each revision with Services must name in its
-                      checks. By default, the team chooses its checks.
+                      checkTemplates lists the CheckTemplates that each revision with Services must reference in
+                      its checks. By default, the team chooses its checks.
                     items:
                       maxLength: 253
                       minLength: 1
@@ -272,33 +268,32 @@ spec:
                     x-kubernetes-list-type: set
                   imageDigests:
                     description: |-
-                      imageDigests blocks revisions with images that are not named by digest
-                      (example.com/app@sha256:...). Defaults to false. The operator then pins each tag
-                      to the digest that a node pulls before people vote.
+                      imageDigests blocks revisions with images that are not referenced by digest
+                      (example.com/app@sha256:...). Defaults to false. The operator then pins each tag to the
+                      digest that a node pulls before approval.
                     type: boolean
                   minObservationSeconds:
                     description: |-
-                      minObservationSeconds is the shortest spec.observationSeconds that a revision may
-                      have. Defaults to 0, which allows all values.
+                      minObservationSeconds is the minimum spec.observationSeconds that a revision may have.
+                      Defaults to 0, which allows all values.
                     format: int32
                     maximum: 86400
                     minimum: 0
                     type: integer
                   podSecurity:
                     description: |-
-                      podSecurity is the level of the Kubernetes Pod Security Standards that Pods must
-                      meet: baseline or restricted. The Pods of a candidate start before anyone
-                      approves them. If they do not meet the level, they are not created. If a policy
-                      refuses other workloads, the level also applies to the exceptions. If unset,
-                      only the label pod-security.kubernetes.io/enforce of the namespace applies.
+                      podSecurity is the Pod Security Standards level that Pods must meet: baseline or restricted.
+                      The candidate's Pods start before approval. If they do not meet the level, they are not
+                      created. If a policy denies unmanaged workloads, the level also applies to the exceptions. If
+                      unset, only the namespace label pod-security.kubernetes.io/enforce applies.
                     enum:
                     - baseline
                     - restricted
                     type: string
                   preconditions:
                     description: |-
-                      preconditions lists CheckTemplates of the kind api that must say yes, such as a test for an approved ticket. Until
-                      each of them does, a candidate waits and keeps its votes, and nothing starts that needs an approval. Break-glass
+                      preconditions lists CheckTemplates of type api that must pass, such as a test for an approved ticket. Until each
+                      of them does, a candidate waits and keeps its approvals, and nothing starts that needs an approval. Break-glass
                       and rollbacks ignore them. Defaults to none.
                     items:
                       maxLength: 253
@@ -309,7 +304,7 @@ spec:
                     x-kubernetes-list-type: set
                   start:
                     description: |-
-                      start is BeforeApproval or AfterApproval. AfterApproval keeps the Pods and Jobs of a candidate
+                      start is BeforeApproval or AfterApproval. AfterApproval prevents the candidate's Pods and Jobs
                       from starting until it is approved. Defaults to BeforeApproval.
                     enum:
                     - BeforeApproval
@@ -318,9 +313,9 @@ spec:
                 type: object
               rules:
                 description: |-
-                  rules lists the required approvals. Each approval must come from a different
-                  person, across all rules and policies. Without rules, the policy only restricts
-                  what other policies allow, and allows no promotion by itself.
+                  rules lists the required approvals. Each approval must come from a different person, across
+                  all rules and policies. Without rules, the policy only restricts what other policies allow,
+                  and does not itself allow promotions.
                 items:
                   description: |-
                     ApprovalRule requires a number of approvals from the people that users, groups and
@@ -329,31 +324,31 @@ spec:
                   properties:
                     approvers:
                       description: |-
-                        approvers is Listed or RBAC. Listed accepts only the people in users and groups. RBAC also
-                        accepts users whom RBAC grants the verb approve. The
-                        resource is approvalrules in the API group countersign.dev, with the name
-                        POLICY.RULE, in the namespace of the Release. Countersign checks this when a user
-                        votes, and again before it switches traffic. A role that allows everything, such
-                        as cluster-admin, is not sufficient. Defaults to Listed.
+                        approvers is Listed or RBAC. Listed accepts only users and groups. RBAC also accepts users
+                        whom RBAC grants the approve verb. The resource is approvalrules in the API group
+                        countersign.dev, with the name POLICY.RULE, in the Release's namespace. Countersign checks
+                        this when a user votes, and again before it switches traffic. A wildcard role, such as
+                        cluster-admin, is not sufficient. Defaults to Listed.
                       enum:
                       - Listed
                       - RBAC
                       type: string
                     canVeto:
                       description: |-
-                        canVeto allows the people of this rule to block a candidate. Their rejection
-                        blocks it until they withdraw the rejection. Defaults to false.
+                        canVeto allows this rule's approvers to veto a candidate. Their rejection blocks it until
+                        they withdraw it. Defaults to false.
                       type: boolean
                     codeReviews:
                       description: |-
-                        codeReviews lets reviews of pull requests meet this rule. Each change since the active
-                        revision then needs requiredApprovals reviews, or the rule needs votes. The Git host and the
-                        job that signs attestations become trusted. By default, only votes count.
+                        codeReviews lets pull request reviews satisfy this rule. Each change since the active
+                        revision then needs requiredApprovals reviews, or the rule needs in-cluster approvals. The
+                        Git host and the job that signs attestations become trusted. By default, only those approvals
+                        count.
                       properties:
                         accounts:
                           description: |-
-                            accounts lists accounts of the Git host as HOST:LOGIN#ID, for example github:alice#583231.
-                            Only the numeric ID counts, because people can change their logins. Defaults to none.
+                            accounts lists Git host accounts as HOST:LOGIN#ID, for example github:alice#583231. Only the
+                            numeric ID counts, because usernames can change. Defaults to none.
                           items:
                             maxLength: 253
                             type: string
@@ -368,8 +363,8 @@ spec:
                           type: boolean
                         teams:
                           description: |-
-                            teams lists teams of the Git host, for example github:acme/reviewers. The signing job has
-                            to name the same team, with the flag --team of attest. Defaults to none.
+                            teams lists Git host teams, for example github:acme/reviewers. The signing job must pass the
+                            same team to attest --team. Defaults to none.
                           items:
                             maxLength: 253
                             type: string
@@ -383,9 +378,8 @@ spec:
                         rule: has(self.accounts) && self.accounts.size() > 0 || has(self.teams)
                           && self.teams.size() > 0
                     groups:
-                      description: |-
-                        groups lists the groups whose members may approve, by the names that the API
-                        server uses.
+                      description: groups lists the groups whose members may approve,
+                        by Kubernetes group name.
                       items:
                         maxLength: 253
                         minLength: 1
@@ -401,16 +395,15 @@ spec:
                       pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                       type: string
                     requiredApprovals:
-                      description: requiredApprovals is the number of people who must
-                        approve under this rule.
+                      description: requiredApprovals is the number of approvals that
+                        this rule requires.
                       format: int32
                       maximum: 16
                       minimum: 1
                       type: integer
                     users:
-                      description: |-
-                        users lists the users who may approve, by the names that the API server uses, for
-                        example alice@example.com.
+                      description: users lists the users who may approve, by Kubernetes
+                        username, for example alice@example.com.
                       items:
                         maxLength: 253
                         minLength: 1
@@ -435,23 +428,22 @@ spec:
                 x-kubernetes-list-type: map
               trustedAutomation:
                 description: |-
-                  trustedAutomation lists programs that may change a running revision in certain ways,
-                  without an approval. Every policy with rules that covers the namespace must list the
-                  program. A policy that only restricts can set the list to trust fewer programs. By
-                  default, no program is trusted.
+                  trustedAutomation lists service accounts or other users that may make specific changes to a
+                  running revision without approval. Every policy with rules that covers the namespace must
+                  list the user. A restrict-only policy can set it to trust fewer users. By default, none is
+                  trusted.
                 items:
-                  description: TrustedAutomation is a program that may do certain
-                    things without an approval.
+                  description: TrustedAutomation is a service account or other user
+                    that may perform specific actions without approval.
                   properties:
                     may:
                       description: |-
-                        may lists what the program may do. RotateSecrets changes the values of Secrets that
-                        people approved as rotating. RestartPods replaces Pods, and changes nothing in them.
-                        ResizePods changes the CPU and memory of running Pods. RestoreBackups restores a
-                        Release from a backup.
+                        may lists the permitted actions. RotateSecrets changes the values of Secrets that were
+                        approved as rotating. RestartPods replaces Pods, and changes nothing in them. ResizePods
+                        changes the CPU and memory of running Pods. RestoreBackups restores a Release from a backup.
                       items:
-                        description: AutomationAction is something that a trusted
-                          program may do.
+                        description: AutomationAction is an action that trusted automation
+                          may perform.
                         enum:
                         - RotateSecrets
                         - RestartPods
@@ -464,8 +456,8 @@ spec:
                       x-kubernetes-list-type: set
                     user:
                       description: |-
-                        user is the exact name that the API server uses for the program, for example
-                        system:serviceaccount:cert-manager:cert-manager. Anybody who can run Pods with this
+                        user is the exact Kubernetes username, for example
+                        system:serviceaccount:cert-manager:cert-manager. Anyone who can run Pods with this
                         ServiceAccount is trusted as well.
                       maxLength: 253
                       minLength: 1
@@ -500,8 +492,9 @@ spec:
                 properties:
                   action:
                     description: |-
-                      action is Report or Deny. Report warns at kubectl apply and lists the Pods. Deny also keeps
-                      them from starting, and needs requirements.start: AfterApproval. Defaults to Report.
+                      action is Report or Deny. Report warns at kubectl apply and lists the Pods. Deny also
+                      prevents them from starting, and requires requirements.start: AfterApproval. Defaults to
+                      Report.
                     enum:
                     - Report
                     - Deny
@@ -512,12 +505,12 @@ spec:
                     items:
                       description: |-
                         WorkloadException describes Pods that may run without a Release. It lists their contents, because
-                        authors choose the names, labels and owners of a Pod. It has to list everything in all containers.
+                        authors choose the names, labels and owners of a Pod. It must list everything in all containers.
                       properties:
                         commands:
                           description: |-
                             commands lists the allowed commands of containers, probes and hooks. Join command and args with
-                            spaces. By default, containers run only the command of their image. The entry * allows all.
+                            spaces. By default, containers run only the command of their image. The wildcard * allows all.
                           items:
                             maxLength: 2048
                             type: string
@@ -527,7 +520,7 @@ spec:
                         env:
                           description: |-
                             env lists the names of the allowed environment variables. Authors choose their values. By
-                            default, there are none. The entry * allows all, and also envFrom.
+                            default, there are none. The wildcard * allows all, and also envFrom.
                           items:
                             maxLength: 128
                             type: string
@@ -556,7 +549,7 @@ spec:
                         paths:
                           description: |-
                             paths lists the allowed values of mountPath and workingDir. Authors choose the volumes. By default,
-                            containers mount only the token of their ServiceAccount. The entry * allows all.
+                            containers mount only the token of their ServiceAccount. The wildcard * allows all.
                           items:
                             maxLength: 256
                             type: string
@@ -576,14 +569,14 @@ spec:
               validFor:
                 default: 24h
                 description: |-
-                  validFor is how long an approval counts for the rules of this policy, from 1m to
-                  720h after the vote. Defaults to 24h.
+                  validFor is how long an approval stays valid for this policy's rules, from 1m to 720h.
+                  Defaults to 24h.
                 type: string
               windows:
                 description: |-
-                  windows limits the times at which a candidate may be promoted. The operator
-                  checks them when it would switch traffic, so people can vote at any time.
-                  Rollbacks ignore them. By default, promotions are allowed at any time.
+                  windows restricts when a candidate may be promoted. The operator evaluates them when it would
+                  switch traffic, so users can approve at any time. Rollbacks ignore them. By default,
+                  promotions are allowed at any time.
                 properties:
                   allow:
                     description: |-
@@ -599,9 +592,8 @@ spec:
                           type: string
                         schedule:
                           description: |-
-                            schedule is when the window opens, in the format of cron: minute, hour, day of
-                            the month, month and day of the week. For example, "0 9 * * 1-5" is 09:00 from
-                            Monday to Friday.
+                            schedule is when the window opens, in cron format: minute, hour, day of month, month and day
+                            of week. For example, "0 9 * * 1-5" is 09:00 from Monday to Friday.
                           maxLength: 128
                           minLength: 9
                           type: string
@@ -632,9 +624,8 @@ spec:
                           maxLength: 16
                           type: string
                         from:
-                          description: |-
-                            from is when an exclusion that happens once begins, for example
-                            2026-12-23T00:00:00Z.
+                          description: from is when a one-time exclusion begins, for
+                            example 2026-12-23T00:00:00Z.
                           format: date-time
                           type: string
                         schedule:
@@ -644,7 +635,7 @@ spec:
                           minLength: 9
                           type: string
                         to:
-                          description: to is when an exclusion that happens once ends.
+                          description: to is when a one-time exclusion ends.
                           format: date-time
                           type: string
                       type: object
@@ -664,9 +655,8 @@ spec:
                     type: array
                     x-kubernetes-list-type: atomic
                   timeZone:
-                    description: |-
-                      timeZone is the time zone of all schedules, by its name in the IANA database, for
-                      example Europe/Berlin. Defaults to UTC.
+                    description: timeZone is the IANA time zone of all schedules,
+                      for example Europe/Berlin. Defaults to UTC.
                     maxLength: 64
                     minLength: 1
                     pattern: ^[A-Za-z0-9+_-]+(/[A-Za-z0-9+_-]+)*$
@@ -704,13 +694,14 @@ spec:
               rule: '!has(self.validFor) || (duration(self.validFor) >= duration(''1m'')
                 && duration(self.validFor) <= duration(''720h''))'
           status:
-            description: status says whether the policy is valid. The operator writes
-              it.
+            description: status reports whether the policy is valid. The operator
+              writes it.
             properties:
               conditions:
                 description: |-
-                  conditions has the condition Valid. It is False if a mistake in the policy blocks promotions,
-                  and its message then names the mistake. Unset until the operator has seen the policy.
+                  conditions contains the Valid condition. It is False if a configuration error in the policy
+                  blocks promotions, and its message then names the error. Unset until the operator has seen
+                  the policy.
                 items:
                   description: Condition contains details for one aspect of the current
                     state of this API Resource.

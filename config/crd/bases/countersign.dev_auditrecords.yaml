@@ -25,8 +25,9 @@ spec:
     schema:
       openAPIV3Schema:
         description: |-
-          AuditRecord is one entry in the cluster's chain of records: a switch, a review, a changed policy or
-          an inventory. Only the operator writes it. To verify and read records, run kubectl countersign audit export.
+          AuditRecord is one entry in the cluster's hash-chained audit trail: a switch, a review, a changed policy or
+          an inventory. Only the operator writes it. To verify and read the trail, run kubectl countersign audit
+          export.
         properties:
           apiVersion:
             description: |-

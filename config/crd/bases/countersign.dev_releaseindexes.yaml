@@ -25,8 +25,8 @@ spec:
         properties:
           adopted:
             description: |-
-              adopted lists the Pods that Kubernetes may replace in spite of refusals. It is unset unless all of these policies have the
-              namespace in spec.adoptions.
+              adopted lists the Pods that Kubernetes may replace despite these policies. It is unset unless all of these policies have
+              the namespace in spec.adoptions.
             properties:
               pods:
                 description: pods has the fields of each Pod that decide what it runs.
@@ -49,7 +49,7 @@ spec:
           breakGlassReviews:
             description: |-
               breakGlassReviews maps the name of each deleted Release to its uses of break-glass that still need a review. A
-              new Release with this name takes them over, also if the application has ended in between.
+              new Release with this name takes them over, also if the application was removed in between.
             type: object
             x-kubernetes-preserve-unknown-fields: true
           inspected:
@@ -67,8 +67,8 @@ spec:
             type: string
           left:
             additionalProperties:
-              description: LeftRevision is the revision that was active when somebody
-                deleted its Release.
+              description: LeftRevision is the revision that was active when its Release
+                was deleted.
               properties:
                 color:
                   description: color is the color that runs the revision.
@@ -103,8 +103,8 @@ spec:
             type: object
           planted:
             description: |-
-              planted names an object that could run unapproved Pods with the labels of a Release,
-              for example replicaset/old. Somebody created it before the namespace had its label.
+              planted names an object that could run unapproved Pods with the labels of a Release, for
+              example replicaset/old. It was created before the namespace had its label.
             maxLength: 320
             type: string
           podNetworks:
@@ -121,7 +121,7 @@ spec:
           podSecurity:
             description: |-
               podSecurity is the strictest Pod Security level that the ApprovalPolicies require. Pods with an
-              exception have to meet it. It is unset if no policy requires a level, or refuses other workloads.
+              exception must meet it. It is unset if no policy requires a level, or denies unmanaged workloads.
             enum:
             - baseline
             - restricted
@@ -137,8 +137,8 @@ spec:
             x-kubernetes-map-type: atomic
           refusals:
             description: |-
-              refusals lists the ApprovalPolicies that refuse other workloads. A Pod without a Release needs
-              an exception in each.
+              refusals lists the ApprovalPolicies that deny unmanaged workloads. A Pod without a Release
+              needs an exception in each.
             items:
               description: WorkloadRule is the unmanagedWorkloads of one ApprovalPolicy,
                 as the admission policies read it.
@@ -148,12 +148,12 @@ spec:
                   items:
                     description: |-
                       WorkloadException describes Pods that may run without a Release. It lists their contents, because
-                      authors choose the names, labels and owners of a Pod. It has to list everything in all containers.
+                      authors choose the names, labels and owners of a Pod. It must list everything in all containers.
                     properties:
                       commands:
                         description: |-
                           commands lists the allowed commands of containers, probes and hooks. Join command and args with
-                          spaces. By default, containers run only the command of their image. The entry * allows all.
+                          spaces. By default, containers run only the command of their image. The wildcard * allows all.
                         items:
                           maxLength: 2048
                           type: string
@@ -163,7 +163,7 @@ spec:
                       env:
                         description: |-
                           env lists the names of the allowed environment variables. Authors choose their values. By
-                          default, there are none. The entry * allows all, and also envFrom.
+                          default, there are none. The wildcard * allows all, and also envFrom.
                         items:
                           maxLength: 128
                           type: string
@@ -192,7 +192,7 @@ spec:
                       paths:
                         description: |-
                           paths lists the allowed values of mountPath and workingDir. Authors choose the volumes. By default,
-                          containers mount only the token of their ServiceAccount. The entry * allows all.
+                          containers mount only the token of their ServiceAccount. The wildcard * allows all.
                         items:
                           maxLength: 256
                           type: string
@@ -224,7 +224,7 @@ spec:
             type: object
             x-kubernetes-map-type: atomic
           resizers:
-            description: resizers lists the programs that the ApprovalPolicies trust
+            description: resizers lists the identities that the ApprovalPolicies trust
               to resize Pods.
             items:
               type: string
@@ -253,8 +253,8 @@ spec:
             x-kubernetes-map-type: atomic
           spent:
             description: |-
-              spent lists the revision hashes and names of copies that objects had at the
-              inspection. No candidate can use them, because anybody could have written these objects.
+              spent lists the revision hashes and snapshot names that objects had at the inspection. No
+              candidate can use them, because any user could have written these objects.
             items:
               type: string
             maxItems: 2048

@@ -92,7 +92,7 @@ spec:
                 description: |-
                   abortScaleDownDelaySeconds is the number of seconds for which the Pods of a revision keep
                   running after it failed, or was rolled back, aborted or vetoed. Open connections reach them
-                  until then, also after a rollback. Changes need no approval. If unset, the delay is 10 seconds,
+                  until then, even after a rollback. Changes need no approval. If unset, the delay is 10 seconds,
                   but there is none after an automatic rollback for a failure of all Pods.
                 format: int32
                 maximum: 604800
@@ -105,25 +105,24 @@ spec:
                 properties:
                   postPromotion:
                     description: |-
-                      postPromotion lists the checks of the active revision. They run against its Pods
-                      during the observation after a switch. If one fails, the operator rolls back.
-                      Defaults to none.
+                      postPromotion lists the checks of the active revision. They run against its Pods during the
+                      observation period. If one fails, the operator rolls back. Defaults to none.
                     items:
                       description: |-
-                        Check is one test. It runs every periodSeconds against every Pod of its workload. A run
-                        succeeds if every Pod answers as expected. A job runs only once.
+                        Check is one test. It runs every periodSeconds against every Pod of its workload. A run succeeds
+                        if every Pod responds as expected. A job runs only once.
                       properties:
                         api:
-                          description: api is only for the operator, which copies
-                            it from a CheckTemplate. A Release cannot have it.
+                          description: api is set only by the operator, from a CheckTemplate.
+                            A Release cannot set it.
                           type: object
                           x-kubernetes-preserve-unknown-fields: true
                         failureThreshold:
                           default: 3
                           description: |-
-                            failureThreshold is the number of runs that must fail, without a successful run
-                            between them, before the check fails. Defaults to 3. Unless you raise this field or periodSeconds, a postPromotion check
-                            also fails if all Pods answer wrongly for 3 seconds.
+                            failureThreshold is the number of runs that must fail, without a successful run between them, before the check fails.
+                            Defaults to 3. Unless you raise this field or periodSeconds, a postPromotion check also fails if all Pods respond
+                            incorrectly for 3 seconds.
                           format: int32
                           maximum: 100
                           minimum: 1
@@ -149,8 +148,7 @@ spec:
                               pattern: ^[-._/A-Za-z0-9]+$
                               type: string
                             tls:
-                              description: tls makes the check use TLS. Defaults to
-                                a connection without TLS.
+                              description: tls enables TLS. Defaults to plaintext.
                               properties:
                                 ca:
                                   description: |-
@@ -232,9 +230,8 @@ spec:
                               type: string
                             httpHeaders:
                               description: |-
-                                httpHeaders lists the headers of the request. The header Host sets the requested
-                                host. Do not write secrets here, because everyone who can read the Release can
-                                read them. Defaults to none.
+                                httpHeaders lists the headers of the request. The Host header sets the requested host. Do not
+                                put secrets here: anyone who can read the Release can read them. Defaults to none.
                               items:
                                 description: HTTPHeader is one header of a request.
                                 properties:
@@ -312,8 +309,7 @@ spec:
                               type: array
                               x-kubernetes-list-type: set
                             tls:
-                              description: tls makes the check use HTTPS. Defaults
-                                to plain HTTP.
+                              description: tls enables HTTPS. Defaults to plain HTTP.
                               properties:
                                 ca:
                                   description: |-
@@ -379,16 +375,16 @@ spec:
                               !has(self.bodyContains) && !has(self.bodyMatches)'
                         initialDelaySeconds:
                           description: |-
-                            initialDelaySeconds is the number of seconds to wait before the first run,
-                            counted from when the check could run. Defaults to 0.
+                            initialDelaySeconds is the delay in seconds before the first run, counted from when the check
+                            could run. Defaults to 0.
                           format: int32
                           maximum: 3600
                           minimum: 0
                           type: integer
                         job:
                           description: |-
-                            job runs a Job of your own once, before or after the switch. periodSeconds,
-                            timeoutSeconds, successThreshold and failureThreshold do not apply to it.
+                            job runs a custom Job once, before or after the switch. periodSeconds, timeoutSeconds,
+                            successThreshold and failureThreshold do not apply to it.
                           properties:
                             backoffLimit:
                               description: backoffLimit is the number of retries after
@@ -399,19 +395,18 @@ spec:
                               type: integer
                             template:
                               description: |-
-                                template is the PodTemplateSpec of the Job, with at most 32 KiB. Its Pods always
-                                get the restartPolicy Never, and backoffLimit decides about retries. The operator describes the revision in
-                                the environment variables COUNTERSIGN_RELEASE, COUNTERSIGN_NAMESPACE,
-                                COUNTERSIGN_COLOR, COUNTERSIGN_DIGEST, COUNTERSIGN_ADDRESSES, COUNTERSIGN_SERVICES and
-                                COUNTERSIGN_PREVIEWS. Approvals also cover the ConfigMaps and Secrets that the
+                                template is the PodTemplateSpec of the Job, up to 32 KiB. Its Pods always get the restartPolicy Never, and
+                                backoffLimit controls retries. The operator describes the revision in the environment variables
+                                COUNTERSIGN_RELEASE, COUNTERSIGN_NAMESPACE, COUNTERSIGN_COLOR, COUNTERSIGN_DIGEST, COUNTERSIGN_ADDRESSES,
+                                COUNTERSIGN_SERVICES and COUNTERSIGN_PREVIEWS. Approvals also cover the ConfigMaps and Secrets that the
                                 template refers to. Unknown fields are rejected.
                               type: object
                               x-kubernetes-preserve-unknown-fields: true
                             timeoutSeconds:
                               default: 300
                               description: |-
-                                timeoutSeconds is the number of seconds in which each try must complete, counted from the
-                                start of its containers. After that, the operator stops the Job and the try fails. Defaults to 300.
+                                timeoutSeconds is the timeout of each attempt, in seconds, counted from the start of its
+                                containers. After that, the operator stops the Job and the attempt fails. Defaults to 300.
                               format: int32
                               maximum: 86400
                               minimum: 5
@@ -434,9 +429,8 @@ spec:
                             during the upgrade. Only a postPromotion check can have it.
                           properties:
                             name:
-                              description: name is the name of the Job. If the end
-                                of that name changes with each upgrade, write a star
-                                for it, as in shop-migrate-*.
+                              description: name is the name of the Job. If its suffix
+                                changes with each upgrade, use a wildcard, as in shop-migrate-*.
                               maxLength: 63
                               minLength: 1
                               pattern: ^[a-z0-9][-.a-z0-9]*\*?$
@@ -450,31 +444,31 @@ spec:
                           - name
                           type: object
                         name:
-                          description: name identifies the check among the others.
+                          description: name is the check's unique name.
                           maxLength: 40
                           minLength: 1
                           pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                           type: string
                         periodSeconds:
                           default: 5
-                          description: periodSeconds is the number of seconds from
-                            one run to the next. Defaults to 5.
+                          description: periodSeconds is the interval between runs,
+                            in seconds. Defaults to 5.
                           format: int32
                           maximum: 3600
                           minimum: 1
                           type: integer
                         prometheus:
                           description: |-
-                            prometheus queries a Prometheus in the cluster about the tested Pods, once per run. If
-                            the result is not exactly one number, the run is inconclusive. For a Prometheus
-                            with a login, with headers or outside the cluster, use templateRef.
+                            prometheus queries an in-cluster Prometheus about the tested Pods, once per run. If the
+                            result is not exactly one number, the run is inconclusive. For authentication, headers or an
+                            external Prometheus, use templateRef.
                           properties:
                             address:
                               description: |-
-                                address is the URL of a Service in the cluster that has the API of Prometheus,
-                                for example http://prometheus.monitoring.svc:9090. If the API has a path before
-                                /api/v1/query, add it. The Service needs a cluster IP, and the operator connects
-                                to that. A CheckTemplate can also have an https URL outside the cluster.
+                                address is the URL of an in-cluster Service with the Prometheus API, for example
+                                http://prometheus.monitoring.svc:9090. If the API has a path before /api/v1/query, add it.
+                                The Service needs a cluster IP, and the operator connects to that. A CheckTemplate can also
+                                have an external https URL.
                               maxLength: 512
                               minLength: 1
                               type: string
@@ -538,15 +532,14 @@ spec:
                               type: string
                             query:
                               description: |-
-                                query is a PromQL query with one number as its result. ${namespace} stands for
-                                the namespace of the Release. ${pods} stands for a regular expression that
-                                matches the names of the tested Pods.
+                                query is a PromQL query that returns one number. ${namespace} stands for the Release's
+                                namespace. ${pods} stands for a regular expression that matches the names of the tested Pods.
                               maxLength: 2048
                               minLength: 1
                               type: string
                             secretRef:
-                              description: secretRef refers to the login. Only a CheckTemplate
-                                can have it. Defaults to none.
+                              description: secretRef refers to credentials. Only a
+                                CheckTemplate can set it. Defaults to none.
                               properties:
                                 name:
                                   description: name is the name of the Secret.
@@ -558,8 +551,8 @@ spec:
                               type: object
                             tls:
                               description: |-
-                                tls says how the check verifies the server. A Release needs it if address begins with
-                                https. In a CheckTemplate, it defaults to the public CAs.
+                                tls configures server verification. A Release needs it if address begins with https. In a
+                                CheckTemplate, it defaults to the public CAs.
                               properties:
                                 ca:
                                   description: |-
@@ -632,8 +625,8 @@ spec:
                             rule: has(self.min) || has(self.max)
                         readinessProbe:
                           description: |-
-                            readinessProbe, if true, takes the kubelet's verdict on the Pods' readiness probe, and sends no request. Without
-                            such a probe, the check connects to the first port of the Pods. Defaults to false.
+                            readinessProbe, if true, uses the result of the kubelet's readiness probe, and sends no request. Without such a
+                            probe, the check connects to the Pods' first port. Defaults to false.
                           type: boolean
                         successThreshold:
                           default: 1
@@ -661,8 +654,8 @@ spec:
                           type: object
                         templateRef:
                           description: |-
-                            templateRef refers to a CheckTemplate, whose test the check runs. The times and
-                            thresholds that the template sets replace those of the check. Approvals cover the test.
+                            templateRef refers to a CheckTemplate, whose test the check runs. The template's timings and
+                            thresholds override those of the check. Approvals cover the test.
                           properties:
                             name:
                               description: name is the name of the CheckTemplate.
@@ -675,8 +668,8 @@ spec:
                         timeoutSeconds:
                           default: 1
                           description: |-
-                            timeoutSeconds is the number of seconds in which a Pod must answer. It cannot be
-                            longer than periodSeconds. Defaults to 1.
+                            timeoutSeconds is the timeout for a Pod's response, in seconds. It cannot exceed
+                            periodSeconds. Defaults to 1.
                           format: int32
                           maximum: 300
                           minimum: 1
@@ -709,25 +702,25 @@ spec:
                     x-kubernetes-list-type: map
                   prePromotion:
                     description: |-
-                      prePromotion lists the checks of the candidate. They run directly against each of
-                      its Pods as soon as the Pods are ready. All of them must pass before the
-                      candidate can be promoted. Defaults to none.
+                      prePromotion lists the checks of the candidate. They run directly against each candidate Pod
+                      once the Pods are ready. All must pass before the candidate can be promoted. Defaults to
+                      none.
                     items:
                       description: |-
-                        Check is one test. It runs every periodSeconds against every Pod of its workload. A run
-                        succeeds if every Pod answers as expected. A job runs only once.
+                        Check is one test. It runs every periodSeconds against every Pod of its workload. A run succeeds
+                        if every Pod responds as expected. A job runs only once.
                       properties:
                         api:
-                          description: api is only for the operator, which copies
-                            it from a CheckTemplate. A Release cannot have it.
+                          description: api is set only by the operator, from a CheckTemplate.
+                            A Release cannot set it.
                           type: object
                           x-kubernetes-preserve-unknown-fields: true
                         failureThreshold:
                           default: 3
                           description: |-
-                            failureThreshold is the number of runs that must fail, without a successful run
-                            between them, before the check fails. Defaults to 3. Unless you raise this field or periodSeconds, a postPromotion check
-                            also fails if all Pods answer wrongly for 3 seconds.
+                            failureThreshold is the number of runs that must fail, without a successful run between them, before the check fails.
+                            Defaults to 3. Unless you raise this field or periodSeconds, a postPromotion check also fails if all Pods respond
+                            incorrectly for 3 seconds.
                           format: int32
                           maximum: 100
                           minimum: 1
@@ -753,8 +746,7 @@ spec:
                               pattern: ^[-._/A-Za-z0-9]+$
                               type: string
                             tls:
-                              description: tls makes the check use TLS. Defaults to
-                                a connection without TLS.
+                              description: tls enables TLS. Defaults to plaintext.
                               properties:
                                 ca:
                                   description: |-
@@ -836,9 +828,8 @@ spec:
                               type: string
                             httpHeaders:
                               description: |-
-                                httpHeaders lists the headers of the request. The header Host sets the requested
-                                host. Do not write secrets here, because everyone who can read the Release can
-                                read them. Defaults to none.
+                                httpHeaders lists the headers of the request. The Host header sets the requested host. Do not
+                                put secrets here: anyone who can read the Release can read them. Defaults to none.
                               items:
                                 description: HTTPHeader is one header of a request.
                                 properties:
@@ -916,8 +907,7 @@ spec:
                               type: array
                               x-kubernetes-list-type: set
                             tls:
-                              description: tls makes the check use HTTPS. Defaults
-                                to plain HTTP.
+                              description: tls enables HTTPS. Defaults to plain HTTP.
                               properties:
                                 ca:
                                   description: |-
@@ -983,16 +973,16 @@ spec:
                               !has(self.bodyContains) && !has(self.bodyMatches)'
                         initialDelaySeconds:
                           description: |-
-                            initialDelaySeconds is the number of seconds to wait before the first run,
-                            counted from when the check could run. Defaults to 0.
+                            initialDelaySeconds is the delay in seconds before the first run, counted from when the check
+                            could run. Defaults to 0.
                           format: int32
                           maximum: 3600
                           minimum: 0
                           type: integer
                         job:
                           description: |-
-                            job runs a Job of your own once, before or after the switch. periodSeconds,
-                            timeoutSeconds, successThreshold and failureThreshold do not apply to it.
+                            job runs a custom Job once, before or after the switch. periodSeconds, timeoutSeconds,
+                            successThreshold and failureThreshold do not apply to it.
                           properties:
                             backoffLimit:
                               description: backoffLimit is the number of retries after
@@ -1003,19 +993,18 @@ spec:
                               type: integer
                             template:
                               description: |-
-                                template is the PodTemplateSpec of the Job, with at most 32 KiB. Its Pods always
-                                get the restartPolicy Never, and backoffLimit decides about retries. The operator describes the revision in
-                                the environment variables COUNTERSIGN_RELEASE, COUNTERSIGN_NAMESPACE,
-                                COUNTERSIGN_COLOR, COUNTERSIGN_DIGEST, COUNTERSIGN_ADDRESSES, COUNTERSIGN_SERVICES and
-                                COUNTERSIGN_PREVIEWS. Approvals also cover the ConfigMaps and Secrets that the
+                                template is the PodTemplateSpec of the Job, up to 32 KiB. Its Pods always get the restartPolicy Never, and
+                                backoffLimit controls retries. The operator describes the revision in the environment variables
+                                COUNTERSIGN_RELEASE, COUNTERSIGN_NAMESPACE, COUNTERSIGN_COLOR, COUNTERSIGN_DIGEST, COUNTERSIGN_ADDRESSES,
+                                COUNTERSIGN_SERVICES and COUNTERSIGN_PREVIEWS. Approvals also cover the ConfigMaps and Secrets that the
                                 template refers to. Unknown fields are rejected.
                               type: object
                               x-kubernetes-preserve-unknown-fields: true
                             timeoutSeconds:
                               default: 300
                               description: |-
-                                timeoutSeconds is the number of seconds in which each try must complete, counted from the
-                                start of its containers. After that, the operator stops the Job and the try fails. Defaults to 300.
+                                timeoutSeconds is the timeout of each attempt, in seconds, counted from the start of its
+                                containers. After that, the operator stops the Job and the attempt fails. Defaults to 300.
                               format: int32
                               maximum: 86400
                               minimum: 5
@@ -1038,9 +1027,8 @@ spec:
                             during the upgrade. Only a postPromotion check can have it.
                           properties:
                             name:
-                              description: name is the name of the Job. If the end
-                                of that name changes with each upgrade, write a star
-                                for it, as in shop-migrate-*.
+                              description: name is the name of the Job. If its suffix
+                                changes with each upgrade, use a wildcard, as in shop-migrate-*.
                               maxLength: 63
                               minLength: 1
                               pattern: ^[a-z0-9][-.a-z0-9]*\*?$
@@ -1054,31 +1042,31 @@ spec:
                           - name
                           type: object
                         name:
-                          description: name identifies the check among the others.
+                          description: name is the check's unique name.
                           maxLength: 40
                           minLength: 1
                           pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                           type: string
                         periodSeconds:
                           default: 5
-                          description: periodSeconds is the number of seconds from
-                            one run to the next. Defaults to 5.
+                          description: periodSeconds is the interval between runs,
+                            in seconds. Defaults to 5.
                           format: int32
                           maximum: 3600
                           minimum: 1
                           type: integer
                         prometheus:
                           description: |-
-                            prometheus queries a Prometheus in the cluster about the tested Pods, once per run. If
-                            the result is not exactly one number, the run is inconclusive. For a Prometheus
-                            with a login, with headers or outside the cluster, use templateRef.
+                            prometheus queries an in-cluster Prometheus about the tested Pods, once per run. If the
+                            result is not exactly one number, the run is inconclusive. For authentication, headers or an
+                            external Prometheus, use templateRef.
                           properties:
                             address:
                               description: |-
-                                address is the URL of a Service in the cluster that has the API of Prometheus,
-                                for example http://prometheus.monitoring.svc:9090. If the API has a path before
-                                /api/v1/query, add it. The Service needs a cluster IP, and the operator connects
-                                to that. A CheckTemplate can also have an https URL outside the cluster.
+                                address is the URL of an in-cluster Service with the Prometheus API, for example
+                                http://prometheus.monitoring.svc:9090. If the API has a path before /api/v1/query, add it.
+                                The Service needs a cluster IP, and the operator connects to that. A CheckTemplate can also
+                                have an external https URL.
                               maxLength: 512
                               minLength: 1
                               type: string
@@ -1142,15 +1130,14 @@ spec:
                               type: string
                             query:
                               description: |-
-                                query is a PromQL query with one number as its result. ${namespace} stands for
-                                the namespace of the Release. ${pods} stands for a regular expression that
-                                matches the names of the tested Pods.
+                                query is a PromQL query that returns one number. ${namespace} stands for the Release's
+                                namespace. ${pods} stands for a regular expression that matches the names of the tested Pods.
                               maxLength: 2048
                               minLength: 1
                               type: string
                             secretRef:
-                              description: secretRef refers to the login. Only a CheckTemplate
-                                can have it. Defaults to none.
+                              description: secretRef refers to credentials. Only a
+                                CheckTemplate can set it. Defaults to none.
                               properties:
                                 name:
                                   description: name is the name of the Secret.
@@ -1162,8 +1149,8 @@ spec:
                               type: object
                             tls:
                               description: |-
-                                tls says how the check verifies the server. A Release needs it if address begins with
-                                https. In a CheckTemplate, it defaults to the public CAs.
+                                tls configures server verification. A Release needs it if address begins with https. In a
+                                CheckTemplate, it defaults to the public CAs.
                               properties:
                                 ca:
                                   description: |-
@@ -1236,8 +1223,8 @@ spec:
                             rule: has(self.min) || has(self.max)
                         readinessProbe:
                           description: |-
-                            readinessProbe, if true, takes the kubelet's verdict on the Pods' readiness probe, and sends no request. Without
-                            such a probe, the check connects to the first port of the Pods. Defaults to false.
+                            readinessProbe, if true, uses the result of the kubelet's readiness probe, and sends no request. Without such a
+                            probe, the check connects to the Pods' first port. Defaults to false.
                           type: boolean
                         successThreshold:
                           default: 1
@@ -1265,8 +1252,8 @@ spec:
                           type: object
                         templateRef:
                           description: |-
-                            templateRef refers to a CheckTemplate, whose test the check runs. The times and
-                            thresholds that the template sets replace those of the check. Approvals cover the test.
+                            templateRef refers to a CheckTemplate, whose test the check runs. The template's timings and
+                            thresholds override those of the check. Approvals cover the test.
                           properties:
                             name:
                               description: name is the name of the CheckTemplate.
@@ -1279,8 +1266,8 @@ spec:
                         timeoutSeconds:
                           default: 1
                           description: |-
-                            timeoutSeconds is the number of seconds in which a Pod must answer. It cannot be
-                            longer than periodSeconds. Defaults to 1.
+                            timeoutSeconds is the timeout for a Pod's response, in seconds. It cannot exceed
+                            periodSeconds. Defaults to 1.
                           format: int32
                           maximum: 300
                           minimum: 1
@@ -1314,15 +1301,14 @@ spec:
                 type: object
               config:
                 description: |-
-                  config defines how approvals cover the ConfigMaps and Secrets that a Pod template
-                  refers to. By default, the operator copies all of them, and approvals cover their
-                  data.
+                  config defines how approvals cover the ConfigMaps and Secrets that a Pod template refers to.
+                  By default, the operator snapshots them all, and approvals cover their data.
                 properties:
                   live:
                     description: |-
-                      live lists objects that the Pods use directly instead of a copy, for example feature
-                      flags. Approvals cover only their names, so each promotion needs one more approver.
-                      A Secret that a trusted program rotates needs no entry. Defaults to none.
+                      live lists objects that the Pods use directly instead of a snapshot, for example feature
+                      flags. Approvals cover only their names, so each promotion needs one more approver. A Secret
+                      that trusted automation rotates need not be listed. Defaults to none.
                     items:
                       description: ConfigRef refers to a ConfigMap or Secret in the
                         Release's namespace.
@@ -1352,10 +1338,10 @@ spec:
                 type: object
               irreversible:
                 description: |-
-                  irreversible marks a revision that is unsafe to roll back, for example because it
-                  migrates a database. Approvers see the mark before they vote. Once all Services
-                  route to the revision, the operator never rolls it back automatically. If it
-                  fails, people decide. Changes need approval. Defaults to false.
+                  irreversible marks a revision that is unsafe to roll back, for example because it migrates a
+                  database. Approvers see the mark before they decide. Once all Services route to the revision,
+                  the operator never rolls it back automatically. If it fails, a user must decide. Changes need
+                  approval. Defaults to false.
                 type: boolean
               keepPreviousPods:
                 description: |-
@@ -1377,28 +1363,28 @@ spec:
               observationSeconds:
                 default: 600
                 description: |-
-                  observationSeconds is the number of seconds for which the operator observes a
-                  revision after the switch. It watches the postPromotion checks and the readiness of
-                  the Pods, and rolls back on a failure if the previous revision is healthy. Only time in which
-                  it sees a healthy revision counts. Defaults to 600.
+                  observationSeconds is the observation period (bake time) after the switch, in seconds. The
+                  operator watches the postPromotion checks and Pod readiness, and rolls back on a failure if
+                  the previous revision is healthy. Only time in which it sees a healthy revision counts.
+                  Defaults to 600.
                 format: int32
                 maximum: 604800
                 minimum: 1
                 type: integer
               overlapSeconds:
                 description: |-
-                  overlapSeconds is the number of seconds for which the Services select both colors
-                  at each switch, also at a rollback. Set it if a load balancer sends traffic to Pods
-                  directly, and choose more seconds than it needs to use a new Pod. The first promotion
-                  has no overlap. Defaults to 0.
+                  overlapSeconds is the number of seconds for which the Services select both colors at each
+                  switch, including rollbacks. Set it if a load balancer sends traffic to Pods directly, and
+                  allow more time than it needs to register a Pod. The first promotion has no overlap. Defaults
+                  to 0.
                 format: int32
                 maximum: 600
                 minimum: 0
                 type: integer
               paused:
                 description: |-
-                  paused stops the release: the operator neither prepares nor promotes a candidate.
-                  Rollbacks still work. Changes need no approval. Defaults to false.
+                  paused pauses the release: the operator neither prepares nor promotes a candidate. Rollbacks
+                  still work. Changes need no approval. Defaults to false.
                 type: boolean
               podRoleLabel:
                 description: |-
@@ -1408,12 +1394,12 @@ spec:
                 type: boolean
               prePromotionJobs:
                 description: |-
-                  prePromotionJobs lists tasks such as a migration. They run in this order, after the approval and
-                  before the switch. Rollbacks run no steps. Defaults to none.
+                  prePromotionJobs lists Jobs such as a migration. They run in this order, after the approval and
+                  before the switch. Rollbacks skip them. Defaults to none.
                 items:
                   description: |-
-                    Step is a task that runs once for each revision, after the approval and before the switch. An example is
-                    the migration of a database. It must be safe to repeat, because Kubernetes can start a Pod twice.
+                    PrePromotionJob is a Job that runs once for each revision, after the approval and before the switch. An example is
+                    a database migration. It must be idempotent, because Kubernetes can start a Pod twice.
                   properties:
                     args:
                       description: args replaces the arguments of that container.
@@ -1425,8 +1411,8 @@ spec:
                       x-kubernetes-list-type: atomic
                     command:
                       description: |-
-                        command replaces the command and the arguments of a container in the Pod template of a workload. So the step has
-                        the image, the configuration and the init containers of each revision. If unset, the container keeps its command.
+                        command replaces the command and arguments of a container in a workload's Pod template. So the Job has the image,
+                        configuration and init containers of each revision. If unset, the container keeps its command.
                       items:
                         type: string
                       minItems: 1
@@ -1439,9 +1425,9 @@ spec:
                       maxLength: 63
                       type: string
                     job:
-                      description: job has the limits of the Job, and its Pod template
-                        if the step has neither command nor args. If unset, the limits
-                        have their defaults.
+                      description: job sets the Job's limits, and its Pod template
+                        if neither command nor args is set. If unset, the default
+                        limits apply.
                       properties:
                         backoffLimit:
                           description: backoffLimit is the number of retries after
@@ -1452,16 +1438,16 @@ spec:
                           type: integer
                         template:
                           description: |-
-                            template is the PodTemplateSpec of the Job, with at most 32 KiB. restartPolicy can be Never (the
-                            default) or OnFailure. Its containers get the same environment variables as those of a check.
-                            Approvals also cover the ConfigMaps and Secrets that the template refers to. Unknown fields are rejected.
-                            If unset, the step needs command or args.
+                            template is the PodTemplateSpec of the Job, up to 32 KiB. restartPolicy can be Never (the default) or
+                            OnFailure. Its containers get the same environment variables as those of a check. Approvals also cover
+                            the ConfigMaps and Secrets that the template refers to. Unknown fields are rejected. If unset, set
+                            command or args.
                           type: object
                           x-kubernetes-preserve-unknown-fields: true
                         timeoutSeconds:
                           description: |-
-                            timeoutSeconds is the number of seconds in which the Job must complete, including all retries.
-                            After that, Kubernetes stops the Job and the step fails. If unset, the step has no deadline.
+                            timeoutSeconds is the Job's deadline in seconds, including all retries. After that, Kubernetes
+                            terminates the Job and it fails. If unset, there is no deadline.
                           format: int32
                           minimum: 5
                           type: integer
@@ -1481,9 +1467,8 @@ spec:
                         operator runs its template after the approval of each revision. If unset, set command, args or job.template.
                       properties:
                         name:
-                          description: name is the name of the Job. If the end of
-                            that name changes with each upgrade, write a star for
-                            it, as in shop-migrate-*.
+                          description: name is the name of the Job. If its suffix
+                            changes with each upgrade, use a wildcard, as in shop-migrate-*.
                           maxLength: 63
                           minLength: 1
                           pattern: ^[a-z0-9][-.a-z0-9]*\*?$
@@ -1497,7 +1482,7 @@ spec:
                       - name
                       type: object
                     name:
-                      description: name identifies the step among the others.
+                      description: name is the pre-promotion Job's unique name.
                       maxLength: 40
                       minLength: 1
                       pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
@@ -1522,9 +1507,9 @@ spec:
                   - name
                   type: object
                   x-kubernetes-validations:
-                  - message: a step needs either command or args, which run in the
-                      Pod template of a workload, or jobRef, which names a Job of
-                      your chart, or job.template
+                  - message: a pre-promotion Job needs either command or args, which
+                      run in a workload's Pod template, or jobRef, which names your
+                      chart's Job, or job.template
                     rule: '[has(self.command) || has(self.args), has(self.job) &&
                       has(self.job.template), has(self.jobRef)].exists_one(is, is)'
                   - message: 'workload, container and skipInitContainers need command
@@ -1550,9 +1535,9 @@ spec:
               progressDeadlineSeconds:
                 default: 600
                 description: |-
-                  progressDeadlineSeconds is the number of seconds in which the candidate must
-                  become ready and pass its checks. Otherwise, the operator halts the candidate.
-                  Time that the release waits for people does not count. Defaults to 600.
+                  progressDeadlineSeconds is the number of seconds in which the candidate must become ready and
+                  pass its checks. Otherwise, the operator fails the candidate. Time spent waiting for users
+                  does not count. Defaults to 600.
                 format: int32
                 maximum: 86400
                 minimum: 10
@@ -1570,8 +1555,8 @@ spec:
               replicas:
                 description: |-
                   replicas is the number of Pods of spec.template, or of the first blue/green workload, or else of
-                  the first Deployment. Autoscalers can set it through the scale subresource. Changes need no
-                  approval. Defaults to the replicas of that Deployment, or to 1 for spec.template.
+                  the first Deployment. An HPA can set it through the scale subresource. Changes need no approval.
+                  Defaults to the replicas of that Deployment, or to 1 for spec.template.
                 format: int32
                 maximum: 10000
                 minimum: 0
@@ -1642,9 +1627,9 @@ spec:
               template:
                 description: |-
                   template is the short form for one workload, which is named after the Release. It is blue/green, or in-place if
-                  there are no Services. It has the fields of a Deployment's Pod template.
-                  To list them, run kubectl explain deployment.spec.template. The webhook refuses unknown fields.
-                  The labels and annotations countersign.dev/* are reserved for the operator. If unset, set workloads.
+                  there are no Services. It has the fields of a Deployment's Pod template. To list them, run kubectl explain
+                  deployment.spec.template. The webhook rejects unknown fields. The labels and annotations countersign.dev/* are
+                  reserved for the operator. If unset, set workloads.
                 type: object
                 x-kubernetes-preserve-unknown-fields: true
               workloads:
@@ -1694,7 +1679,7 @@ spec:
                       - InPlace
                       type: string
                     suspend:
-                      description: suspend keeps a CronJob from starting Jobs. Changes
+                      description: suspend stops a CronJob from starting Jobs. Changes
                         need no approval. Defaults to false.
                       type: boolean
                   required:
@@ -1771,8 +1756,8 @@ spec:
                     description: digest identifies everything that the approvals covered.
                     type: string
                   endedBy:
-                    description: endedBy is the person who ended the observation,
-                      so that a newer revision could start. Unset otherwise.
+                    description: endedBy is the user who ended the observation, so
+                      that a newer revision could start. Unset otherwise.
                     type: string
                   epoch:
                     description: epoch is the number of the switch that made the revision
@@ -1786,9 +1771,9 @@ spec:
                     type: string
                   images:
                     description: |-
-                      images lists the images that the spec names by tag, each with the digest that a
-                      node has pulled (example.com/app:v2@sha256:...). All Pods run these digests, even
-                      if someone moves the tag. An image that was imported into the node has no digest.
+                      images lists the images that the spec references by tag, each with the digest that a node has
+                      pulled (example.com/app:v2@sha256:...). All Pods run these digests, even if the tag moves. An
+                      image that was imported into the node has no digest.
                     items:
                       type: string
                     type: array
@@ -1846,8 +1831,8 @@ spec:
                 type: object
               activeVersion:
                 description: |-
-                  activeVersion names the active revision, for people: its image tag, or else its revision number. If another
-                  revision has the same tag, the name has both. Unset without an active revision.
+                  activeVersion names the active revision, for display: its image tag, or else its revision number. If
+                  another revision has the same tag, the name has both. Unset without an active revision.
                 maxLength: 128
                 type: string
               adopted:
@@ -1927,22 +1912,22 @@ spec:
                 properties:
                   adoptionDeadline:
                     description: |-
-                      adoptionDeadline is until when an entry in spec.adoptions of the policies lets votes promote this candidate, although
-                      it is unknown who wrote its running workloads. Unset otherwise.
+                      adoptionDeadline is until when the policies' spec.adoptions lets approvals promote this candidate, although it is
+                      unknown who wrote its running workloads. Unset otherwise.
                     format: date-time
                     type: string
                   authors:
                     description: |-
                       authors lists the users who changed the candidate, or wrote something in it that the active
                       revision lacks. It does not include those who wrote the code in the images. A list of more
-                      than 64 can lack names, so nobody can approve the candidate.
+                      than 64 can be incomplete, which blocks all approvals.
                     items:
                       type: string
                     type: array
                   cause:
                     description: |-
-                      cause is why the candidate exists, in the words of its author. It comes from the annotation
-                      kubernetes.io/change-cause, and does not change once it is set or somebody has voted. Unset without a new annotation.
+                      cause is the author's reason for the change. It comes from the annotation kubernetes.io/change-cause, and does not
+                      change once it is set or a user has voted. Unset without a new annotation.
                     type: string
                   color:
                     description: color is the color that runs the candidate.
@@ -1952,11 +1937,12 @@ spec:
                     x-kubernetes-preserve-unknown-fields: true
                   digest:
                     description: |-
-                      digest identifies everything that an approval covers. People vote on it. Unset
-                      until the operator has applied the candidate to the idle color.
+                      digest identifies everything that an approval covers. Approvals name it. Unset until the
+                      operator has applied the candidate to the idle color.
                     type: string
                   halted:
-                    description: halted says why the candidate was halted. Unset otherwise.
+                    description: halted says why the candidate has stopped. Unset
+                      otherwise.
                     properties:
                       message:
                         description: message explains the cause and says what to do
@@ -1967,15 +1953,15 @@ spec:
                           CheckFailed.
                         type: string
                       time:
-                        description: time is when the candidate was halted.
+                        description: time is when the candidate stopped.
                         format: date-time
                         type: string
                     type: object
                   images:
                     description: |-
-                      images lists the images that the spec names by tag, each with the digest that a
-                      node has pulled (example.com/app:v2@sha256:...). All Pods run these digests, even
-                      if someone moves the tag. An image that was imported into the node has no digest.
+                      images lists the images that the spec references by tag, each with the digest that a node has
+                      pulled (example.com/app:v2@sha256:...). All Pods run these digests, even if the tag moves. An
+                      image that was imported into the node has no digest.
                     items:
                       type: string
                     type: array
@@ -2044,8 +2030,7 @@ spec:
                   type: object
                 type: array
               conditions:
-                description: conditions describe the state of the Release, for people
-                  and tools.
+                description: conditions describe the state of the Release.
                 items:
                   description: Condition contains details for one aspect of the current
                     state of this API Resource.
@@ -2113,14 +2098,14 @@ spec:
                   description: HistoryEntry is a switch that was carried out.
                   properties:
                     approvers:
-                      description: approvers lists the people whose approvals counted.
+                      description: approvers lists the users whose approvals counted.
                       items:
                         type: string
                       type: array
                     askedBy:
                       description: |-
-                        askedBy is the user who requested a rollback or its undoing with an annotation, or who confirmed
-                        a restore. Unset without such a request, and if the webhook did not see the user.
+                        askedBy is the user who requested a rollback or reinstatement with an annotation, or who
+                        confirmed a restore. Unset without such a request, and if the webhook did not see the user.
                       type: string
                     authors:
                       description: authors names the first authors of a promoted revision.
@@ -2255,8 +2240,8 @@ spec:
                       revision, but a rollback can start it again.
                     type: boolean
                   state:
-                    description: state has hashes, counters, timers and copies of
-                      settings, as JSON.
+                    description: state has hashes, counters, timers and cached settings,
+                      as JSON.
                     type: string
                   writes:
                     description: writes is the number of times that the operator changed
@@ -2272,7 +2257,7 @@ spec:
               operatorVersion:
                 description: |-
                   operatorVersion is the version of the operator that wrote this status, such as v0.1.0. The plugin warns if its
-                  own version does not fit. Unset until the operator has seen the Release.
+                  own version is incompatible. Unset until the operator has seen the Release.
                 maxLength: 64
                 type: string
               outdatedSecrets:
@@ -2292,8 +2277,8 @@ spec:
                 x-kubernetes-preserve-unknown-fields: true
               phase:
                 description: |-
-                  phase summarizes the progress of the newest revision, for people. Tools should
-                  use the conditions.
+                  phase summarizes the progress of the newest revision, for display. Scripts should use the
+                  conditions.
                 enum:
                 - Preparing
                 - Testing
@@ -2312,22 +2297,23 @@ spec:
                 - Deleting
                 type: string
               prePromotionJobs:
-                description: prePromotionJobs lists the steps that the operator started
+                description: prePromotionJobs lists the Jobs that the operator started
                   for the latest revision that ran any.
                 items:
-                  description: StepStatus is a step that the operator has begun.
+                  description: PrePromotionJobStatus is the status of a pre-promotion
+                    Job that the operator has begun.
                   properties:
                     completionTime:
                       description: completionTime is when the operator saw the result.
-                        Unset while the step runs.
+                        Unset while the Job runs.
                       format: date-time
                       type: string
                     digest:
-                      description: digest identifies the revision that the step belongs
+                      description: digest identifies the revision that the Job belongs
                         to.
                       type: string
                     job:
-                      description: job is the Job that runs the step.
+                      description: job is the Kubernetes Job.
                       properties:
                         name:
                           description: name is the name of the Job in the Release's
@@ -2335,15 +2321,15 @@ spec:
                           type: string
                       type: object
                     message:
-                      description: message says why the step failed, with its last
+                      description: message says why the Job failed, with its last
                         log lines, or what it waits for.
                       type: string
                     name:
-                      description: name is the name of the step.
+                      description: name is the name in spec.prePromotionJobs.
                       type: string
                     startTime:
                       description: startTime is when the operator recorded the start,
-                        or when the step became Pending.
+                        or when the Job became Pending.
                       format: date-time
                       type: string
                     state:
@@ -2354,30 +2340,30 @@ spec:
                 type: array
               preconditions:
                 description: |-
-                  preconditions lists what each precondition of the policies says about the candidate. Unset without a candidate that
-                  can continue.
+                  preconditions lists the result of each policy precondition for the candidate. Unset without a candidate that can
+                  continue.
                 items:
-                  description: PreconditionStatus is what a precondition of a policy
-                    says about the candidate.
+                  description: PreconditionStatus is the result of a policy's precondition
+                    for the candidate.
                   properties:
                     message:
                       description: message says why the state is Inconclusive. It
-                        never repeats the answer.
+                        never quotes the response.
                       type: string
                     name:
                       description: name is the name of the CheckTemplate.
                       type: string
                     shows:
-                      description: shows is the result of the expression shows of
-                        the CheckTemplate. Unset without one.
+                      description: shows is the result of the CheckTemplate's shows
+                        expression. Unset without one.
                       type: string
                     state:
-                      description: state is Passed for a yes, Failed for a no, Inconclusive
-                        without a clear answer, and Running before the first request.
+                      description: state is Passed, Failed, Inconclusive if the response
+                        is unclear, or Running before the first request.
                       type: string
                     time:
                       description: time is when one of the other fields last changed.
-                        The operator has asked again since.
+                        The operator has polled again since.
                       format: date-time
                       type: string
                   required:
@@ -2403,9 +2389,9 @@ spec:
                     type: boolean
                   images:
                     description: |-
-                      images lists the images that the spec names by tag, each with the digest that a
-                      node has pulled (example.com/app:v2@sha256:...). All Pods run these digests, even
-                      if someone moves the tag. An image that was imported into the node has no digest.
+                      images lists the images that the spec references by tag, each with the digest that a node has
+                      pulled (example.com/app:v2@sha256:...). All Pods run these digests, even if the tag moves. An
+                      image that was imported into the node has no digest.
                     items:
                       type: string
                     type: array
@@ -2474,8 +2460,8 @@ spec:
                 type: integer
               requiredObjects:
                 description: |-
-                  requiredObjects lists what the active and the previous revision need to start a Pod, and what the
-                  operator does not copy: ServiceAccounts, PersistentVolumeClaims, pull Secrets and live configuration.
+                  requiredObjects lists the objects without a snapshot that the active and previous revisions need to
+                  start a Pod: ServiceAccounts, PersistentVolumeClaims, pull Secrets and live configuration.
                 items:
                   description: RequiredObject is an object in the Release's namespace
                     without which a revision cannot start a Pod.
@@ -2486,7 +2472,7 @@ spec:
                       type: string
                     missing:
                       description: missing is true if the newest spec no longer names
-                        the object, and somebody has deleted it.
+                        the object, and it has been deleted.
                       type: boolean
                     name:
                       description: name is the name of the object.
@@ -2509,8 +2495,8 @@ spec:
                     type: string
                   digest:
                     description: |-
-                      digest identifies the workloads, their copies of ConfigMaps and Secrets, and the ports of the Services.
-                      A cluster administrator names it in the annotation countersign.dev/restore.
+                      digest identifies the workloads, their ConfigMap and Secret snapshots, and the ports of the Services. A
+                      cluster administrator names it in the annotation countersign.dev/restore.
                     type: string
                   image:
                     description: image is the image of the first container.
@@ -2556,9 +2542,8 @@ spec:
                   promotion.
                 properties:
                   askedBy:
-                    description: |-
-                      askedBy is the person whose request to undo the rollback is in progress. Unset if
-                      there is none.
+                    description: askedBy is the user whose reinstate request is in
+                      progress. Unset if there is none.
                     type: string
                   color:
                     description: color is the color that runs the revision.
@@ -2592,9 +2577,9 @@ spec:
                     type: object
                   images:
                     description: |-
-                      images lists the images that the spec names by tag, each with the digest that a
-                      node has pulled (example.com/app:v2@sha256:...). All Pods run these digests, even
-                      if someone moves the tag. An image that was imported into the node has no digest.
+                      images lists the images that the spec references by tag, each with the digest that a node has
+                      pulled (example.com/app:v2@sha256:...). All Pods run these digests, even if the tag moves. An
+                      image that was imported into the node has no digest.
                     items:
                       type: string
                     type: array
@@ -2603,8 +2588,8 @@ spec:
                     type: boolean
                   reinstateDeadline:
                     description: |-
-                      reinstateDeadline is until when a person can undo the rollback with the annotation
-                      countersign.dev/reinstate. Unset if nobody can.
+                      reinstateDeadline is the deadline to reinstate the revision with the annotation
+                      countersign.dev/reinstate. Unset if that is not possible.
                     format: date-time
                     type: string
                   restart:
@@ -2698,15 +2683,15 @@ spec:
                 type: array
                 x-kubernetes-list-type: atomic
               url:
-                description: url is the web page of the Release. Unset if the installation
-                  has no web pages.
+                description: url links to the Release in the web UI. Unset if the
+                  web UI is disabled.
                 maxLength: 512
                 type: string
               votes:
-                description: votes lists every vote on the Release, and why it counts
-                  or not.
+                description: votes lists every approval and rejection, and why it
+                  counts or not.
                 items:
-                  description: VoteStatus explains one vote.
+                  description: VoteStatus explains one approval or rejection.
                   properties:
                     counted:
                       description: counted is true if the vote affects the current
@@ -2720,8 +2705,8 @@ spec:
                         as POLICY/RULE.
                       type: string
                     slot:
-                      description: slot is the part of the annotation's key after
-                        the slash.
+                      description: slot is the part of the annotation key after the
+                        slash.
                       type: string
                     time:
                       description: time is when the user voted.
@@ -2729,8 +2714,8 @@ spec:
                       type: string
                     user:
                       description: |-
-                        user is the voter, as authenticated by the API server. Empty if the vote has no
-                        valid receipt.
+                        user is the approver, as authenticated by the API server. Empty if the signature is not
+                        valid.
                       type: string
                     vetoReason:
                       description: vetoReason is the comment on a valid rejection
@@ -2748,7 +2733,7 @@ spec:
                 type: string
               waitingReason:
                 description: |-
-                  waitingReason is for tools: the reason of the condition Ready, while the Release waits for
+                  waitingReason is for scripts: the Ready condition's reason, while the Release waits for
                   something. Unset if it waits for nothing. A field selector can test it.
                 maxLength: 64
                 type: string

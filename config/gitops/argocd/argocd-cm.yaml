@@ -78,8 +78,9 @@ data:
       -- Copyright The Countersign Authors.
       -- SPDX-License-Identifier: Apache-2.0
 
-      -- The actions of a Release in Argo CD, with those that are possible now. Votes, break-glass and
-      -- reviews need a person with personal credentials, so there are no actions for them.
+      -- The actions of a Release in Argo CD, with those that are possible now. Approvals, rejections,
+      -- break-glass and reviews need a human user with personal credentials, so there are no actions for
+      -- them.
 
       local status = obj.status or {}
       local candidate = status.candidate
@@ -110,6 +111,7 @@ data:
     -- The health of a Deployment in Argo CD. A Deployment in spec.workloads is always paused, which
     -- would keep its application Suspended and its sync waves waiting. Its Release has the real health.
     -- A script cannot fall back to the built-in check, so the rest gives the same results as that.
+    -- See https://argo-cd.readthedocs.io/en/stable/operator-manual/health/
 
     local function health(status, message)
       return {status = status, message = message}
@@ -147,8 +149,8 @@ data:
     -- Copyright The Countersign Authors.
     -- SPDX-License-Identifier: Apache-2.0
 
-    -- The health of a Release in Argo CD. Suspended means that the Release waits for people, and
-    -- Degraded that people have to fix something.
+    -- The health of a Release in Argo CD. Suspended means that the Release waits for a user, and
+    -- Degraded that it needs a fix.
 
     local function health(status, message)
       return {status = status, message = message}

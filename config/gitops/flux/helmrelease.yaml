@@ -1,8 +1,9 @@
 # Copyright The Countersign Authors.
 # SPDX-License-Identifier: Apache-2.0
 
-# Installs a chart with a Release. Helm does not wait for a candidate or for people, and the Release
-# never fails an upgrade. Otherwise a remediation could roll back or uninstall the application.
+# Installs a chart with a Release. Helm does not wait for a candidate or for approval, and the
+# Release never fails an upgrade. Otherwise a remediation could roll back or uninstall the
+# application.
 apiVersion: helm.toolkit.fluxcd.io/v2
 kind: HelmRelease
 metadata:

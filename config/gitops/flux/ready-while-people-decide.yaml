@@ -2,8 +2,9 @@
 # SPDX-License-Identifier: Apache-2.0
 
 # For a Kustomization with wait: true. While Flux waits, it applies no revert, and it has only four
-# workers for all teams. So it must not wait for a candidate or for people. The Kustomization fails
-# if the Release needs a fix.
+# workers for all teams. So it must not wait for a candidate or for approval. The Kustomization
+# fails if the Release needs a fix.
+# See https://fluxcd.io/flux/components/kustomize/kustomizations/#health-check-expressions
 apiVersion: kustomize.toolkit.fluxcd.io/v1
 kind: Kustomization
 metadata:

@@ -27,7 +27,7 @@ spec:
           containerPort: 9464
   checks:
     prePromotion:
-    # Each Pod of the candidate must answer as expected over HTTPS, three times in a row.
+    # Each Pod of the candidate must respond as expected over HTTPS, three times in a row.
     - name: smoke
       initialDelaySeconds: 5
       successThreshold: 3

@@ -1,12 +1,12 @@
 # Copyright The Countersign Authors.
 # SPDX-License-Identifier: Apache-2.0
 
-# A check that fails if more than 5% of the tested Deployment's requests were errors in any minute since the switch.
-# Use the host of your Datadog site, such as api.datadoghq.com, and replace http.request with the name of your spans.
-# Trace metrics have the tags kube_namespace and kube_deployment only if you make them primary tags in Datadog.
-# The Secret needs the entries DD-API-KEY and DD-APPLICATION-KEY. The application key needs the permission timeseries_query.
-# https://docs.datadoghq.com/api/latest/metrics/query-timeseries-points/
-# This sample follows the published API, and has never run against Datadog.
+# A check that fails if more than 5% of the tested Deployment's requests were errors in any minute since the switch. Use the
+# host of your Datadog site, such as api.datadoghq.com, and replace http.request with the name of your spans. Trace metrics
+# have the tags kube_namespace and kube_deployment only if you make them primary tags in Datadog. The Secret needs the keys
+# DD-API-KEY and DD-APPLICATION-KEY. The application key needs the permission timeseries_query.
+# https://docs.datadoghq.com/api/latest/metrics/query-timeseries-points/ This sample follows the published API, and has
+# never run against Datadog.
 apiVersion: countersign.dev/v1alpha2
 kind: CheckTemplate
 metadata: {name: datadog}

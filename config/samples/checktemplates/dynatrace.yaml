@@ -2,11 +2,10 @@
 # SPDX-License-Identifier: Apache-2.0
 
 # A check that fails if more than 5% of the requests to a service of the tested Deployment were server errors since the switch.
-# An answer with a warning is inconclusive, because its data can be incomplete.
-# Use the host of your environment, such as ENVIRONMENT.live.dynatrace.com.
-# The Secret needs the entry Authorization, with the value "Api-Token TOKEN". The token needs the scope metrics.read.
-# https://docs.dynatrace.com/docs/shortlink/api-metrics-v2-get-datapoints
-# This sample follows the published API, and has never run against Dynatrace.
+# A response with a warning is inconclusive, because its data can be incomplete. Use the host of your environment, such as
+# ENVIRONMENT.live.dynatrace.com. The Secret needs the key Authorization, with the value "Api-Token TOKEN". The token needs the
+# scope metrics.read. https://docs.dynatrace.com/docs/shortlink/api-metrics-v2-get-datapoints This sample follows the published
+# API, and has never run against Dynatrace.
 apiVersion: countersign.dev/v1alpha2
 kind: CheckTemplate
 metadata: {name: dynatrace}

@@ -3,8 +3,8 @@
 
 # A precondition that requires an open issue with the digest of the candidate in its title, and with the label approved.
 # The author of an issue can change its title later. So use a private repository in which only change managers open issues.
-# The Secret needs the entry Authorization, with the value "token TOKEN". The token needs the scope read:issue.
-# make test-e2e SUITE=pipelines runs this sample against Gitea.
+# The Secret needs the key Authorization, with the value "token TOKEN". The token needs the scope read:issue. make test-e2e
+# SUITE=pipelines runs this sample against Gitea.
 apiVersion: countersign.dev/v1alpha2
 kind: CheckTemplate
 metadata: {name: change-ticket}

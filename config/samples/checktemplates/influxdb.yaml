@@ -2,8 +2,8 @@
 # SPDX-License-Identifier: Apache-2.0
 
 # A check that fails if more than 1% of the tested Deployment's requests were errors since the switch. Without any
-# request, the answer has no series, and the check is inconclusive.
-# make test-e2e SUITE=pipelines runs this sample against InfluxDB 1.
+# request, the response has no series, and the check is inconclusive. make test-e2e SUITE=pipelines runs this
+# sample against InfluxDB 1.
 apiVersion: countersign.dev/v1alpha2
 kind: CheckTemplate
 metadata: {name: error-rate}

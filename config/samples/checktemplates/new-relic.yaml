@@ -1,12 +1,12 @@
 # Copyright The Countersign Authors.
 # SPDX-License-Identifier: Apache-2.0
 
-# A check that fails if more than 5% of the tested Deployment's transactions were errors since the switch.
-# Use the host api.newrelic.com, or api.eu.newrelic.com in the EU. Replace 1234567 with the ID of your account.
-# Transactions have deploymentName and namespaceName only if New Relic's Kubernetes metadata injection is installed.
-# The Secret needs the entry API-Key, with a user key as its value.
-# https://docs.newrelic.com/docs/apis/nerdgraph/examples/nerdgraph-nrql-tutorial/
-# This sample follows the published API, and has never run against New Relic.
+# A check that fails if more than 5% of the tested Deployment's transactions were errors since the switch. Use the
+# host api.newrelic.com, or api.eu.newrelic.com in the EU. Replace 1234567 with the ID of your account. Transactions
+# have deploymentName and namespaceName only if New Relic's Kubernetes metadata injection is installed. The Secret
+# needs the key API-Key, with a user key as its value.
+# https://docs.newrelic.com/docs/apis/nerdgraph/examples/nerdgraph-nrql-tutorial/ This sample follows the published
+# API, and has never run against New Relic.
 apiVersion: countersign.dev/v1alpha2
 kind: CheckTemplate
 metadata: {name: new-relic}

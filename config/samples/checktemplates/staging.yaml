@@ -3,9 +3,9 @@
 
 # A precondition that requires each image to have passed its observation in the staging cluster, in the Release with the same
 # namespace and name. For staging in the same cluster, use https://kubernetes.default.svc and namespaces/staging-${namespace}.
-# The Secret needs the entry Authorization, with the value "Bearer TOKEN". The account of that token needs to get Releases there.
-# The ConfigMap has the CA of that API server, in the entry ca.crt.
-# make test-e2e SUITE=pipelines runs this sample against a second cluster.
+# The Secret needs the key Authorization, with the value "Bearer TOKEN". That token's service account needs permission to get
+# Releases there. The ConfigMap has the CA of that API server, in the key ca.crt. make test-e2e SUITE=pipelines runs this sample
+# against a second cluster.
 apiVersion: countersign.dev/v1alpha2
 kind: CheckTemplate
 metadata: {name: staging}

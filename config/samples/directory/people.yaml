@@ -14,7 +14,7 @@ concurrency: people
 env:
   ORGANIZATION: acme
   NAMESPACES: '["app-*"]' # the same as in the policy with your rules
-  BOTS: '["acme-updater"]' # the logins of programs that have an SSO name
+  BOTS: '["acme-updater"]' # the usernames of bots that have an SSO name
   USER_PREFIX: "" # what the API server puts before an SSO name, such as oidc:
   FILE: policies/people.yaml
 jobs:

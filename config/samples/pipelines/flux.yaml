@@ -8,7 +8,7 @@ metadata: {name: attestations, namespace: flux-system}
 spec:
   url: https://git.example.com/acme/attestations.git
   ref: {branch: main}
-  secretRef: {name: attestations} # a login that can read the repository
+  secretRef: {name: attestations} # credentials that can read the repository
   interval: 1m
 ---
 apiVersion: kustomize.toolkit.fluxcd.io/v1

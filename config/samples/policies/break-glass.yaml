@@ -1,9 +1,9 @@
 # Copyright The Countersign Authors.
 # SPDX-License-Identifier: Apache-2.0
 
-# One member of qa has to approve. In an emergency, somebody on call can promote a candidate
-# without that approval. Another approver has to review this within two days. Until then,
-# approvals cannot promote another candidate.
+# One member of qa has to approve. In an emergency, an on-call engineer can promote a candidate
+# without that approval. Another approver has to review this within two days. Until then, approvals
+# cannot promote another candidate.
 apiVersion: countersign.dev/v1alpha2
 kind: ApprovalPolicy
 metadata:

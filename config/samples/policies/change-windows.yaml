@@ -1,9 +1,9 @@
 # Copyright The Countersign Authors.
 # SPDX-License-Identifier: Apache-2.0
 
-# The operator promotes candidates only in working hours, and neither on Friday afternoons nor
-# over the holidays. People can vote at any time, and a rollback needs no window. This policy
-# requires no approvals itself. Those of the other policies still apply.
+# The operator promotes candidates only in working hours, and neither on Friday afternoons nor over
+# the holidays. Users can approve at any time, and a rollback needs no window. This policy requires
+# no approvals itself. Those of the other policies still apply.
 apiVersion: countersign.dev/v1alpha2
 kind: ApprovalPolicy
 metadata:

@@ -1,8 +1,9 @@
 # Copyright The Countersign Authors.
 # SPDX-License-Identifier: Apache-2.0
 
-# For teams that already review each pull request. A change that a colleague has reviewed is promoted without
-# a vote. Everything else waits for one colleague's vote. docs/security/code-reviews.md has the steps for your pipeline.
+# For teams that already review each pull request. A change that a colleague has reviewed is promoted without a further
+# approval. Everything else waits for one colleague's approval. docs/security/code-reviews.md has the steps for your
+# pipeline.
 apiVersion: countersign.dev/v1alpha2
 kind: ApprovalPolicy
 metadata:
@@ -16,7 +17,7 @@ spec:
     canVeto: true
     codeReviews:
       teams: ["github:acme/developers"]
-  # Everybody who writes, reviews or votes, with the ID of their Git account and the email addresses in their commits.
+  # All authors, reviewers and approvers, with the ID of their Git account and the email addresses in their commits.
   people:
   - {name: alice, users: [alice@example.com, "github:alice#583231"]}
   - {name: bob, users: [bob@example.com, "github:bob#1024025"]}

@@ -2,8 +2,8 @@
 # SPDX-License-Identifier: Apache-2.0
 
 # One colleague who did not change the Release approves it. Until then, the candidate gets no
-# traffic, and its steps and in-place workloads do not run. Its preview Pods and tests do run.
-# Other workloads are reported.
+# traffic, and its pre-promotion Jobs and in-place workloads do not run. Its preview Pods and tests
+# do run. Unmanaged workloads are reported.
 apiVersion: countersign.dev/v1alpha2
 kind: ApprovalPolicy
 metadata:

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 
 # While this policy exists, the operator promotes nothing, even with all approvals or with
-# break-glass. People can still vote and roll back. To end the change freeze:
+# break-glass. Users can still approve, reject and roll back. To end the change freeze:
 #
 #   kubectl delete approvalpolicy stop-the-line
 apiVersion: countersign.dev/v1alpha2

@@ -1,8 +1,8 @@
 # Copyright The Countersign Authors.
 # SPDX-License-Identifier: Apache-2.0
 
-# Namespace countersign-system has the keys. Only installers and Kubernetes' controllers write its
-# workloads, and the operator writes its labels, Secrets and ConfigMaps. Admission cannot refuse reads.
+# Namespace countersign-system stores the keys. Only installers and Kubernetes' controllers write its
+# workloads, and the operator writes its labels, Secrets and ConfigMaps. Admission cannot deny reads.
 # Only RBAC can, and cluster administrators can always read.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy

@@ -1,9 +1,9 @@
 // Copyright The Countersign Authors.
 // SPDX-License-Identifier: Apache-2.0
 
-// Package act carries out the writes that package rollout decided on. An object can change between the decision
+// Package act applies the writes that package rollout has planned. An object can change between the decision
 // and the write, so each write tests the fields that the decision was based on. If they have changed, the API
-// server refuses the write, and the operator decides again:
+// server rejects the write, and the operator reconciles again:
 //
 //	{"op": "test", "path": "/metadata/generation", "value": 7}
 //	{"op": "add", "path": "/spec/replicas", "value": 3}
@@ -11,7 +11,7 @@
 // Few writes test the resourceVersion, because people could then delay a rollback by changing a label again and
 // again.
 //
-// The package makes one decision itself. Somebody can start a change freeze just after the operator has decided
+// The package makes one decision itself. A user can start a change freeze just after the operator has decided
 // to promote. So before a promotion changes a Service, the package reads the policies, ConfigMaps and Secrets
 // from the API server. If they have changed, or an approval has expired, it moves no traffic.
 //
@@ -77,7 +77,7 @@ type Actor struct {
 	owned []effect.DisownFields
 }
 
-// Do carries out the actions in order, and stops at the first error. If the API server refuses a write that no other
+// Do carries out the actions in order, and stops at the first error. If the API server rejects a write that no other
 // one depends on, Do returns that error at the end. rel must have the committed status.
 //
 //guard:i14
@@ -111,7 +111,7 @@ func isIndependent(action effect.Action) bool {
 	return false
 }
 
-// IsRefused reports whether the API server will refuse a write until somebody fixes the cause.
+// IsRefused reports whether the API server will reject a write until the cause is fixed.
 func IsRefused(err error) bool {
 	if apierrors.HasStatusCause(err, corev1.NamespaceTerminatingCause) {
 		return false
@@ -236,7 +236,7 @@ func (a *Actor) verifyPolicies(ctx context.Context, namespace string, judged []a
 	return nil
 }
 
-// removeAnnotations removes annotations from the Release, unless somebody has changed them.
+// removeAnnotations removes annotations from the Release, unless they have changed.
 func (a *Actor) removeAnnotations(ctx context.Context, rel *v1alpha2.Release, s effect.RemoveAnnotations) error {
 	p := sameRelease(rel)
 	for _, key := range s.Annotations {

@@ -78,9 +78,9 @@ func (a *Actor) restoreOriginal(ctx context.Context, rel *v1alpha2.Release, r ef
 	return nil
 }
 
-// copyOf returns the copy of a ConfigMap or Secret. It has no owner, because active Pods still
-// need it after somebody deletes the Release. A copied Secret has the type Opaque, so that
-// controllers for other types ignore it.
+// copyOf returns the copy of a ConfigMap or Secret. It has no owner, because active Pods still need it after
+// the Release is deleted. A copied Secret has the type Opaque, so that controllers for other types ignore it.
+// See https://kubernetes.io/docs/concepts/architecture/garbage-collection/
 //
 //guard:i1
 func copyOf(rel *v1alpha2.Release, c v1alpha2.ConfigSnapshot, source client.Object) client.Object {

@@ -155,7 +155,8 @@ func jobOf(rel *v1alpha2.Release, c effect.CreateJob) (*batchv1.Job, error) {
 	if !metav1.HasAnnotation(template.ObjectMeta, istioConfig) {
 		metav1.SetMetaDataAnnotation(&template.ObjectMeta, istioConfig, istioWaits)
 	}
-	// Otherwise, anybody who creates a Service adds environment variables to these Pods. A template from a chart may rely on them.
+	// Otherwise, anyone who creates a Service adds environment variables to these Pods. A template from a chart may rely on them.
+	// See https://kubernetes.io/docs/concepts/services-networking/service/#environment-variables
 	if !c.HasDefaults {
 		template.Spec.EnableServiceLinks = cmp.Or(template.Spec.EnableServiceLinks, new(false))
 	}
@@ -185,8 +186,8 @@ func jobOf(rel *v1alpha2.Release, c effect.CreateJob) (*batchv1.Job, error) {
 	}, nil
 }
 
-// asStep lets Kubernetes count the retries and the seconds of a step. A new Pod waits until the last one has ended, so a step
-// never runs twice at once.
+// asStep lets Kubernetes count the retries and the seconds of a step. A new Pod waits until the last one has terminated, so a
+// pre-promotion Job never runs twice concurrently.
 //
 //guard:i20
 func asStep(job *batchv1.JobSpec, step *v1alpha2.JobCheck) {

@@ -55,7 +55,7 @@ const lowestCost = "-2147483647"
 func (a *Actor) deleteObject(ctx context.Context, rel *v1alpha2.Release, d effect.Delete) error {
 	if d.ByScaling {
 		mark := merge{"metadata": map[string]any{"uid": d.UID, "annotations": map[string]string{corev1.PodDeletionCost: lowestCost}}}
-		// Admission refuses the mark if the Pod mounts all its annotations, for example. The deletion then costs one more Pod.
+		// Admission denies the mark if the Pod mounts all its annotations, for example. The deletion then costs one more Pod.
 		if err := a.patch(ctx, blankObject(rel, d.Ref), mark); !IsRefused(err) {
 			return client.IgnoreNotFound(err)
 		}

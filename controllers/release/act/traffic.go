@@ -41,8 +41,8 @@ func epochAnnotation(n int64) map[string]string {
 }
 
 // ownershipChange returns the labels and annotations of an active Service. It removes the label that lets people
-// delete the Service: somebody may have written it while no Release owned the Service.
-// For the same reason, it replaces the saved manifest of such a Service.
+// delete the Service: a user may have written it while no Release owned the Service. For the same reason, it
+// replaces the saved manifest of such a Service.
 //
 //guard:i6
 func ownershipChange(release string, n int64, seen world.Seen) serviceChange {

@@ -24,9 +24,9 @@ import (
 	"github.com/countersign/countersign/internal/workload/servicespec"
 )
 
-// keptReplicaSets is the revisionHistoryLimit of a Deployment. An old ReplicaSet can be that of a candidate which nobody
-// approved, and Kubernetes scales it up if a paused Deployment loses its newest one. Rollbacks need none, because they
-// use the other color. Kubernetes deletes them when a rollout is complete, and a promotion waits for that too.
+// keptReplicaSets is the revisionHistoryLimit of a Deployment. An old ReplicaSet can be that of an unapproved candidate,
+// and Kubernetes scales it up if a paused Deployment loses its newest one. Rollbacks need none, because they use the
+// other color. Kubernetes deletes them when a rollout is complete, and a promotion waits for that too.
 const keptReplicaSets = 0
 
 // buildDeployment returns the Deployment of a color.
@@ -61,8 +61,8 @@ func buildDeployment(rel *v1alpha2.Release, m effect.ApplyDeployment) *appsv1.De
 	return d
 }
 
-// rollingUpdate returns the strategy that starts all new Pods at once. Until they are ready, the given part of
-// the old ones can be missing.
+// rollingUpdate returns the strategy that starts all new Pods in parallel. Until they are ready, the given
+// part of the old ones can be missing.
 func rollingUpdate(missing string) appsv1.DeploymentStrategy {
 	surge := intstr.FromString("100%")
 	unavailable := intstr.FromString(missing)

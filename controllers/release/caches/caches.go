@@ -5,9 +5,9 @@
 // and any tenant can create many large objects.
 //
 // So the cache keeps only the fields that package observe reads. If an object is still large, the cache keeps
-// only an outline of it, and Client reads the whole object from the API server when somebody asks for it:
+// only an outline of it, and Client reads the whole object from the API server on demand:
 //
-//	options, err := caches.Options()                           // for the manager
+//	options, err := caches.Options(watched)                    // for the manager
 //	c := caches.NewClient(mgr.GetClient(), caches.Live{mgr.GetAPIReader()})
 package caches
 
@@ -36,6 +36,7 @@ import (
 	"github.com/countersign/countersign/internal/revision/configcopy"
 	"github.com/countersign/countersign/internal/revision/resolved"
 	"github.com/countersign/countersign/internal/server/memsize"
+	"github.com/countersign/countersign/internal/server/scope"
 	"github.com/countersign/countersign/internal/workload/application"
 	"github.com/countersign/countersign/internal/workload/budget"
 	"github.com/countersign/countersign/internal/workload/helmrelease"
@@ -58,15 +59,20 @@ const outlineAnnotation = "only an outline"
 // Options returns the options of the manager's cache. It contains most kinds only if they have
 // the label of a Release. A Release can wait for any Service, ConfigMap or Secret, so the cache
 // contains all of these, but only few of their fields.
-func Options() (cache.Options, error) {
+func Options(watched scope.Scope) (cache.Options, error) {
 	selector, err := labels.Parse(v1alpha2.ReleaseLabel)
 	if err != nil {
 		return cache.Options{}, fmt.Errorf("selector of %s: %w", v1alpha2.ReleaseLabel, err)
 	}
+	// An empty map means all namespaces, whereas nil means DefaultNamespaces.
+	allNamespaces := func() map[string]cache.Config { return map[string]cache.Config{} }
+	keepAllFields := newTransform(func(client.Object) {})
 	return cache.Options{
-		DefaultTransform: newTransform(func(client.Object) {}),
+		DefaultNamespaces: watched.ForCache(),
+		DefaultTransform:  keepAllFields,
 		ByObject: map[client.Object]cache.ByObject{
-			&v1alpha2.Release{}:             {Transform: newTransform(trimRelease)},
+			&v1alpha2.Release{}:             {Namespaces: allNamespaces(), Transform: newTransform(trimRelease)},
+			&v1alpha2.ReleaseIndex{}:        {Namespaces: allNamespaces(), Transform: keepAllFields},
 			&v1alpha2.ApprovalPolicy{}:      {Transform: newTransform(trimPolicy)},
 			&v1alpha2.CheckTemplate{}:       {Transform: newTransform(trimCheckTemplate)},
 			&appsv1.Deployment{}:            {Label: selector, Transform: newTransform(trimDeployment)},

@@ -28,6 +28,7 @@ import (
 	"github.com/countersign/countersign/api/v1alpha2"
 	"github.com/countersign/countersign/controllers/webhook"
 	"github.com/countersign/countersign/internal/server/memsize"
+	"github.com/countersign/countersign/internal/server/scope"
 )
 
 // The cache contains no secret data. kubectl apply copies all data of a Secret to an annotation.
@@ -51,7 +52,7 @@ func TestIdentityOnly(t *testing.T) {
 	if _, err := transformConfig("text"); err == nil {
 		t.Error("it accepts an object without metadata")
 	}
-	o, err := Options()
+	o, err := Options(scope.Scope{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -88,7 +89,7 @@ func TestLargeObjects(t *testing.T) {
 	delete(unowned.Labels, v1alpha2.ReleaseLabel)
 	rel := &v1alpha2.Release{ObjectMeta: meta(), Spec: v1alpha2.ReleaseSpec{Template: template, Services: []v1alpha2.ServiceRef{{Name: "web"}}}}
 	rel.Status.Active = &v1alpha2.ActiveStatus{RevisionStatus: v1alpha2.RevisionStatus{Services: v1alpha2.Routed([]v1alpha2.ServiceRef{{Name: "dropped"}})}}
-	options, err := Options()
+	options, err := Options(scope.Scope{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -148,7 +149,7 @@ func TestNamespace(t *testing.T) {
 		record := func(size int) client.Object {
 			return &appsv1.ControllerRevision{Data: runtime.RawExtension{Raw: make([]byte, size)}}
 		}
-		options, err := Options()
+		options, err := Options(scope.Scope{})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -188,7 +189,7 @@ func TestPolicies(t *testing.T) {
 		}
 		size += len(raw)
 	}
-	options, err := Options()
+	options, err := Options(scope.Scope{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -367,7 +368,7 @@ func inflate(v reflect.Value, text string) {
 
 // No field that people can write makes a cached object large.
 func TestLongTexts(t *testing.T) {
-	options, err := Options()
+	options, err := Options(scope.Scope{})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -9,6 +9,7 @@ import (
 	"fmt"
 
 	"github.com/countersign/countersign/api/v1alpha2"
+	"github.com/countersign/countersign/internal/server/scope"
 	discoveryv1 "k8s.io/api/discovery/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	ctrl "sigs.k8s.io/controller-runtime"
@@ -23,9 +24,9 @@ const SliceManager = "endpointslice-controller.k8s.io"
 // EndpointsManagerLabel is on the Endpoints that Kubernetes creates from a selector, and on its copies of them.
 const EndpointsManagerLabel = "endpoints.kubernetes.io/managed-by"
 
-// IsForeign reports whether the endpoints in an EndpointSlice can differ from the selector of its Service.
-// Anybody can write the label of SliceManager, so a promotion waits until Kubernetes has labeled or deleted such a
-// slice. A finalizer prevents the deletion: nodes still use a terminating slice, and Kubernetes no longer updates it.
+// IsForeign reports whether the endpoints in an EndpointSlice can differ from the selector of its Service. Anyone can
+// write the label of SliceManager, so a promotion waits until Kubernetes has labeled or deleted such a slice. A
+// finalizer prevents the deletion: nodes still use a terminating slice, and Kubernetes no longer updates it.
 //
 //guard:i1
 func IsForeign(slice metav1.Object) bool {
@@ -34,12 +35,13 @@ func IsForeign(slice metav1.Object) bool {
 
 // NewForeignSliceCache returns a cache that finds foreign EndpointSlices by their Service. No label identifies
 // them, so it watches the metadata of all slices.
-func NewForeignSliceCache(ctx context.Context, mgr ctrl.Manager) (cache.Cache, error) {
+func NewForeignSliceCache(ctx context.Context, mgr ctrl.Manager, watched scope.Scope) (cache.Cache, error) {
 	c, err := cache.New(mgr.GetConfig(), cache.Options{
-		HTTPClient:       mgr.GetHTTPClient(),
-		Scheme:           mgr.GetScheme(),
-		Mapper:           mgr.GetRESTMapper(),
-		DefaultTransform: newTransform(trimForeignSlice),
+		HTTPClient:        mgr.GetHTTPClient(),
+		Scheme:            mgr.GetScheme(),
+		Mapper:            mgr.GetRESTMapper(),
+		DefaultNamespaces: watched.ForCache(),
+		DefaultTransform:  newTransform(trimForeignSlice),
 	})
 	if err == nil {
 		err = errors.Join(indexLabel(ctx, c, BlankEndpointSlice(), discoveryv1.LabelServiceName), mgr.Add(c))

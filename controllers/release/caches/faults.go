@@ -117,7 +117,7 @@ func transitionTime(p *corev1.Pod, kind corev1.PodConditionType) metav1.Time {
 func faultOfExit(p *corev1.Pod, s corev1.ContainerStatus, exit *corev1.ContainerStateTerminated) world.Fault {
 	fault := world.Fault{
 		Container: s.Name,
-		Cause:     fmt.Sprintf("Container %s of Pod %s ended with exit code %d", s.Name, p.Name, exit.ExitCode),
+		Cause:     fmt.Sprintf("Container %s of Pod %s exited with code %d", s.Name, p.Name, exit.ExitCode),
 		Exits:     s.RestartCount + 1,
 		ExitCode:  exit.ExitCode,
 		RunTime:   exit.StartedAt.UTC(),
@@ -200,8 +200,8 @@ func PendingProbe(p *corev1.Pod) string {
 // evictionByOwnFault returns when the kubelet ended a Pod of a Deployment for exceeding one of its own limits, such as the size of
 // an emptyDir. It is zero for any other Pod.
 //
-// If the containers exit with 0, such a Pod has no reason (kubernetes/kubernetes#120182). So each end counts, except that of a
-// Pod which was deleted, disrupted, or refused by its node.
+// If the containers exit with 0, such a Pod has no reason (kubernetes/kubernetes#120182). So each termination counts, except
+// that of a Pod which was deleted, disrupted, or rejected by its node.
 //
 //guard:i11
 func evictionByOwnFault(p *corev1.Pod) time.Time {

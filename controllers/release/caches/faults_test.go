@@ -38,19 +38,19 @@ type faultCase struct {
 var faultCases = map[string]faultCase{
 	"out of memory": {
 		status: "lastState: {terminated: {exitCode: 137, reason: OOMKilled}}",
-		cause:  "Container app of Pod web ended with exit code 137 (OOMKilled)", trouble: "app was OOMKilled",
+		cause:  "Container app of Pod web exited with code 137 (OOMKilled)", trouble: "app was OOMKilled",
 	},
-	"crash": {status: exitedWithOne, cause: "exit code 1", details: "FallbackToLogsOnError", trouble: "exit code 1"},
+	"crash": {status: exitedWithOne, cause: "exited with code 1", details: "FallbackToLogsOnError", trouble: "exited with code 1"},
 	"crash without logs": {
-		container: "terminationMessagePolicy: FallbackToLogsOnError", status: exitedWithOne, cause: "exit code 1", trouble: "exit code 1",
+		container: "terminationMessagePolicy: FallbackToLogsOnError", status: exitedWithOne, cause: "exited with code 1", trouble: "exited with code 1",
 	},
 	"crash with a message": {
-		status: "lastState: {terminated: {exitCode: 2, message: panic}}", cause: "exit code 2", details: "message: panic", trouble: "panic",
+		status: "lastState: {terminated: {exitCode: 2, message: panic}}", cause: "exited with code 2", details: "message: panic", trouble: "panic",
 	},
-	"recovery": {status: "ready: true, " + startedLater + exitedWithOne, cause: "exit code 1", details: "Fallback", isOver: true},
+	"recovery": {status: "ready: true, " + startedLater + exitedWithOne, cause: "exited with code 1", details: "Fallback", isOver: true},
 	"liveness probe": {
 		container: "livenessProbe: {}", status: "lastState: {terminated: {exitCode: 143}}",
-		cause: "exit code 143", details: "liveness probe", trouble: "exit code 143",
+		cause: "exited with code 143", details: "liveness probe", trouble: "exited with code 143",
 	},
 	"readiness probe":     {status: startedEarlier, cause: "readiness probe failed in container app of Pod web", trouble: "readiness probe"},
 	"probe after a crash": {status: startedEarlier + exitedWithOne, cause: "readiness probe failed", trouble: "readiness probe"},
@@ -59,10 +59,10 @@ var faultCases = map[string]faultCase{
 	"image download":      {status: "state: {waiting: {reason: ContainerCreating}}"},
 	"missing image":       {status: "state: {waiting: {reason: ImagePullBackOff}}", trouble: "cannot start", startSecond: 5},
 	"reboot": {
-		status: startedLater + "lastState: {terminated: {exitCode: 255, reason: Unknown}}", trouble: "exit code 255", startSecond: 40,
+		status: startedLater + "lastState: {terminated: {exitCode: 255, reason: Unknown}}", trouble: "exited with code 255", startSecond: 40,
 	},
 	"lost node":      {isLost: true, status: "ready: true, " + startedEarlier + exitedWithOne, trouble: "node-2"},
-	"init crashes":   {isInit: true, status: exitedWithOne, cause: "exit code 1", details: "Fallback", trouble: "exit code 1"},
+	"init crashes":   {isInit: true, status: exitedWithOne, cause: "exited with code 1", details: "Fallback", trouble: "exited with code 1"},
 	"init runs":      {isInit: true, status: startedLater, startSecond: 40},
 	"init completed": {isInit: true, status: "ready: true, state: {terminated: {exitCode: 0}}, " + exitedWithOne},
 }

@@ -18,6 +18,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/countersign/countersign/api/v1alpha2"
+	"github.com/countersign/countersign/internal/server/scope"
 	"github.com/countersign/countersign/internal/workload/hook"
 )
 
@@ -82,7 +83,7 @@ func IsHookJob(job client.Object) bool {
 
 // NewHookJobCache returns a cache with little more than the names of the Jobs that belong to no Release. A selector cannot ask for an
 // annotation, and a hook gets no label while the webhook is down.
-func NewHookJobCache(ctx context.Context, mgr ctrl.Manager) (cache.Cache, error) {
+func NewHookJobCache(ctx context.Context, mgr ctrl.Manager, watched scope.Scope) (cache.Cache, error) {
 	selector, err := labels.Parse("!" + v1alpha2.ReleaseLabel)
 	if err != nil {
 		return nil, err
@@ -91,6 +92,7 @@ func NewHookJobCache(ctx context.Context, mgr ctrl.Manager) (cache.Cache, error)
 		HTTPClient:           mgr.GetHTTPClient(),
 		Scheme:               mgr.GetScheme(),
 		Mapper:               mgr.GetRESTMapper(),
+		DefaultNamespaces:    watched.ForCache(),
 		DefaultLabelSelector: selector,
 		DefaultTransform:     newTransform(trimOtherJob),
 	})

@@ -39,7 +39,7 @@ const (
 )
 
 // TestStateOf returns the state of the test in a Pod, and since when it runs. The test consists of the containers that have
-// the operator's environment variables. Nobody can change those in a Pod, unlike an annotation.
+// the operator's environment variables. Those are immutable in a Pod, unlike an annotation.
 //
 //guard:i8
 func TestStateOf(p *corev1.Pod) (state TestState, since time.Time) {

@@ -16,7 +16,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// Lists reads current lists for many Releases at once.
+// Lists reads current lists for many Releases concurrently.
 //
 // The API server delays a list for up to 100 ms, until it knows that its own cache is current. With
 // the limit of Live, that would allow only 40 lists a second. So callers share one request,

@@ -97,7 +97,7 @@ func TrimPod(p *corev1.Pod) {
 	}
 }
 
-// maxUncopied has room for the 16 entries of spec.config.live, and for as many injected objects.
+// maxUncopied allows for the 16 entries of spec.config.live, and for as many injected objects.
 const maxUncopied = 32
 
 // UncopiedConfig returns the ConfigMaps and Secrets that a Pod uses directly, instead of a copy. It omits the CA bundles that almost
@@ -220,7 +220,7 @@ func Trouble(p *corev1.Pod) string {
 		}
 	}
 	if IsOnLostNode(p) {
-		return fmt.Sprintf("node %s of its Pod %s does not answer", p.Spec.NodeName, p.Name)
+		return fmt.Sprintf("node %s of its Pod %s is unreachable", p.Spec.NodeName, p.Name)
 	}
 	for _, s := range slices.Concat(p.Status.InitContainerStatuses, p.Status.ContainerStatuses) {
 		ended := cmp.Or(s.State.Terminated, s.LastTerminationState.Terminated)
@@ -234,10 +234,10 @@ func Trouble(p *corev1.Pod) string {
 		case crashed && ended.Reason == reasonOOMKilled:
 			return fmt.Sprintf("its container %s was OOMKilled (%s)", s.Name, whereToFindLogs(p, s.Name))
 		case crashed && ended.Message != "" && !isStep(p): // the message of a step contains its logs
-			return fmt.Sprintf("its container %s ended with exit code %d and the message %q",
+			return fmt.Sprintf("its container %s exited with code %d and the message %q",
 				s.Name, ended.ExitCode, shortenToLine(ended.Message, 160))
 		case crashed:
-			return fmt.Sprintf("its container %s ended with exit code %d (%s)", s.Name, ended.ExitCode, whereToFindLogs(p, s.Name))
+			return fmt.Sprintf("its container %s exited with code %d (%s)", s.Name, ended.ExitCode, whereToFindLogs(p, s.Name))
 		case waiting != nil && waiting.Reason == "CrashLoopBackOff":
 			return fmt.Sprintf("its container %s exited with code 0, and the kubelet delays its restart (CrashLoopBackOff, %s)",
 				s.Name, whereToFindLogs(p, s.Name))
@@ -249,8 +249,8 @@ func Trouble(p *corev1.Pod) string {
 	return ""
 }
 
-// whereToFindLogs has a command only for the Pod of a check or step, which stays when it fails. Other Pods end with their
-// revision, but the message stays in the status. People then need the name for their log system.
+// whereToFindLogs has a command only for the Pod of a check or step, which stays when it fails. Other Pods terminate with
+// their revision, but the message stays in the status. People then need the name for their log system.
 func whereToFindLogs(p *corev1.Pod, container string) string {
 	if p.Labels[v1alpha2.JobLabel] == "" {
 		return "Pod " + p.Name
@@ -267,8 +267,8 @@ func stableReason(reason string) string {
 	return reason
 }
 
-// shortenToLine returns about n bytes of a text from another program, in one line. It keeps the end, which most
-// often has the cause.
+// shortenToLine returns about n bytes of a text from another component, in one line. It keeps the end, which
+// most often has the cause.
 func shortenToLine(text string, n int) string {
 	text = strings.Join(strings.Fields(strings.ToValidUTF8(text, "")), " ")
 	if len(text) > n {

@@ -19,6 +19,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha2"
 	"github.com/countersign/countersign/internal/server/memsize"
+	"github.com/countersign/countersign/internal/server/scope"
 	"github.com/countersign/countersign/internal/workload/application"
 	"github.com/countersign/countersign/internal/workload/mirror"
 	"github.com/countersign/countersign/internal/workload/propagation"
@@ -26,7 +27,7 @@ import (
 
 // NewSourceCache returns a cache of the Deployments and CronJobs that Releases name in spec.workloads, and its reader. A selector cannot
 // ask for one of two labels, so the manager's cache does not have them.
-func NewSourceCache(ctx context.Context, mgr ctrl.Manager, live client.Reader) (cache.Cache, client.Reader, error) {
+func NewSourceCache(ctx context.Context, mgr ctrl.Manager, watched scope.Scope, live client.Reader) (cache.Cache, client.Reader, error) {
 	selector, err := labels.Parse(v1alpha2.TemplateOfLabel)
 	if err != nil {
 		return nil, nil, err
@@ -35,6 +36,7 @@ func NewSourceCache(ctx context.Context, mgr ctrl.Manager, live client.Reader) (
 		HTTPClient:           mgr.GetHTTPClient(),
 		Scheme:               mgr.GetScheme(),
 		Mapper:               mgr.GetRESTMapper(),
+		DefaultNamespaces:    watched.ForCache(),
 		DefaultLabelSelector: selector,
 		DefaultTransform:     newTransform(trimSource),
 	})

@@ -29,7 +29,7 @@ import (
 )
 
 const (
-	// apiBodyLimit is the size of the largest answer, in bytes. It has room for a whole Release.
+	// apiBodyLimit is the size of the largest answer, in bytes. It is large enough for a whole Release.
 	apiBodyLimit = 1 << 20
 	// requestsAtOnce is how many images or tickets of one revision the operator asks about at the same time.
 	requestsAtOnce = 4
@@ -38,7 +38,7 @@ const (
 )
 
 // errSaysNo is the only failure of a check of the kind api.
-var errSaysNo = errors.New("the API says no")
+var errSaysNo = errors.New("the response does not pass")
 
 // apiEndpoint is a check of the kind api that is ready to be sent.
 type apiEndpoint struct {
@@ -122,11 +122,11 @@ func (e apiEndpoint) send(ctx context.Context, to *server, request apirequest.Re
 	case err != nil || status == http.StatusOK:
 		return body, err
 	case status == http.StatusUnauthorized || status == http.StatusForbidden:
-		return nil, fmt.Errorf("the server answered %s; ask the platform team to check the login", describeStatus(status))
+		return nil, fmt.Errorf("the server returned %s; ask the platform team to check the credentials", describeStatus(status))
 	case status == http.StatusTooManyRequests:
-		return nil, fmt.Errorf("the server answered %s; ask the platform team for a longer periodSeconds", describeStatus(status))
+		return nil, fmt.Errorf("the server returned %s; ask the platform team for a longer periodSeconds", describeStatus(status))
 	}
-	return nil, fmt.Errorf("the server answered %s", describeStatus(status))
+	return nil, fmt.Errorf("the server returned %s", describeStatus(status))
 }
 
 // joinReplies combines the results of all requests. For example, tickets 7 and 8 are approved, and ticket 9 is not. The answer is then
@@ -230,7 +230,7 @@ func (t *templateReader) readHeaders(ctx context.Context, key types.NamespacedNa
 	for _, name := range slices.Sorted(maps.Keys(secret.Data)) {
 		value := strings.TrimSpace(string(secret.Data[name]))
 		if strings.ContainsAny(value, "\r\n") {
-			return nil, unclearErrorf("an entry of Secret %s has several lines; ask the platform team to correct it", key)
+			return nil, unclearErrorf("a value in Secret %s has several lines; ask the platform team to correct it", key)
 		}
 		headers = append(headers, v1alpha2.HTTPHeader{Name: name, Value: value})
 	}

@@ -93,7 +93,7 @@ func withTimeout(ask question, run Run) question {
 		err := ask(context.WithValue(ctx, connectedKey{}, &connected), t)
 		// A query can say no although one of its requests has timed out, and no Pod is to blame for that timeout.
 		if err != nil && !isUnclear(err) && !run.Check.IsQuery() && errors.Is(ctx.Err(), context.DeadlineExceeded) {
-			text := fmt.Sprintf("Pod %s did not answer within %d s", t.Pod, int(timeout/time.Second))
+			text := fmt.Sprintf("Pod %s did not respond within %d s", t.Pod, int(timeout/time.Second))
 			err = noAnswerError{text, world.NoAnswer}
 		}
 		if faultOf(err) == world.NoAnswer && !connected.Load() && !run.Check.IsQuery() {

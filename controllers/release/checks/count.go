@@ -282,7 +282,7 @@ func passedMessage(c v1alpha2.Check) string {
 	case c.Prometheus != nil:
 		return "the query result is within the limits"
 	case c.API != nil:
-		return "the API says yes"
+		return "the response passes"
 	}
-	return "every Pod answered as expected"
+	return "every Pod responded as expected"
 }

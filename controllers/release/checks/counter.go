@@ -25,9 +25,9 @@ func (a Answer) toError(t Target) error {
 	case a.Unclear:
 		return unclearError("there is no data about Pod " + t.Pod)
 	case a.Fault == world.WrongAnswer:
-		return errors.New("Pod " + t.Pod + " did not answer as expected")
+		return errors.New("Pod " + t.Pod + " did not respond as expected")
 	case a.Fault != 0:
-		return noAnswerError{"Pod " + t.Pod + " did not answer", a.Fault}
+		return noAnswerError{"Pod " + t.Pod + " did not respond", a.Fault}
 	}
 	return nil
 }
@@ -72,7 +72,7 @@ func (c Counter) AddAnswer(answer world.Answer, now time.Time) {
 	reply := apiReply{answer: answer}
 	switch {
 	case answer.Time.IsZero():
-		reply.err = unclearError("the server did not answer in time")
+		reply.err = unclearError("the server did not respond in time")
 	case !answer.Yes:
 		reply.err = errSaysNo
 	}

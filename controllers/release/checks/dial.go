@@ -115,7 +115,7 @@ func describeConnectionError(err error) (string, world.CheckFault) {
 	case errors.As(err, new(*net.DNSError)):
 		return "has a name that DNS does not resolve", world.Unreachable
 	case errors.As(err, &operation) && operation.Op == "proxyconnect":
-		return "is behind a proxy that does not answer", world.Unreachable
+		return "is behind a proxy that does not respond", world.Unreachable
 	case errors.As(err, &certificate):
 		return "has an invalid certificate: it is expired, not signed by ca, or not for serverName", world.WrongAnswer
 	case errors.As(err, &record), errors.Is(err, http.ErrSchemeMismatch):
@@ -129,9 +129,9 @@ func describeConnectionError(err error) (string, world.CheckFault) {
 	case errors.Is(err, syscall.EHOSTUNREACH), errors.Is(err, syscall.ENETUNREACH):
 		return "cannot be reached", world.Unreachable
 	case errors.As(err, &timeout) && timeout.Timeout():
-		return "did not answer in time", world.NoAnswer
+		return "did not respond in time", world.NoAnswer
 	case operation != nil && operation.Op == "dial": // for example, the operator has no free port
 		return "cannot be reached", world.Unreachable
 	}
-	return "sent an invalid answer", world.WrongAnswer
+	return "sent an invalid response", world.WrongAnswer
 }

@@ -97,11 +97,11 @@ func (h grpcRequester) errorForCode(t Target, code codes.Code) error {
 	case codes.NotFound:
 		return fmt.Errorf("Pod %s has no health status%s", t.Pod, h.serviceSuffix())
 	case codes.DeadlineExceeded: // the server knows the deadline, and can report it first
-		return noAnswerError{"Pod " + t.Pod + " did not answer in time", world.NoAnswer}
+		return noAnswerError{"Pod " + t.Pod + " did not respond in time", world.NoAnswer}
 	case codes.Unavailable, codes.Internal:
 		return noAnswerError{"Pod " + t.Pod + " closed the connection, or does not speak gRPC", world.Closed}
 	}
-	return fmt.Errorf("Pod %s answered gRPC code %s%s", t.Pod, code, h.serviceSuffix())
+	return fmt.Errorf("Pod %s returned gRPC code %s%s", t.Pod, code, h.serviceSuffix())
 }
 
 // statusName returns the name of a known status. It does not repeat other numbers from the

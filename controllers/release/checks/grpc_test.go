@@ -82,9 +82,9 @@ func TestGRPC(t *testing.T) {
 		"a number of its own":       {answer: is(77), want: "in an unknown state"},
 		"not found":                 {check: about, answer: fails(codes.NotFound), want: "has no health status for service shop.v1.Shop"},
 		"no health service":         {want: "does not implement the gRPC service grpc.health.v1.Health"},
-		"a refusal":                 {answer: fails(codes.PermissionDenied), want: "answered gRPC code PermissionDenied"},
+		"a refusal":                 {answer: fails(codes.PermissionDenied), want: "returned gRPC code PermissionDenied"},
 		"unavailable":               {answer: fails(codes.Unavailable), want: "closed the connection, or does not speak gRPC"},
-		"one that hangs":            {answer: func(ctx context.Context, _ string) (int32, error) { <-ctx.Done(); return 1, nil }, timeout: 1, want: "Pod shop-0 did not answer"},
+		"one that hangs":            {answer: func(ctx context.Context, _ string) (int32, error) { <-ctx.Done(); return 1, nil }, timeout: 1, want: "Pod shop-0 did not respond"},
 		"an answer that is too long": {answer: func(ctx context.Context, _ string) (int32, error) {
 			return 1, grpc.SetHeader(ctx, metadata.Pairs("x", strings.Repeat("x", 2*headerLimit)))
 		}, want: "Pod shop-0"},

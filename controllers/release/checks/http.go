@@ -93,7 +93,7 @@ func (x httpRequester) ask(ctx context.Context, t Target) error {
 	defer resp.Body.Close()
 	body, err := io.ReadAll(io.LimitReader(resp.Body, bodyLimit))
 	if err != nil {
-		return fmt.Errorf("Pod %s closed the connection before the end of its answer to %s", t.Pod, x.Path)
+		return fmt.Errorf("Pod %s closed the connection before the end of its response to %s", t.Pod, x.Path)
 	}
 	return x.verifyAnswer(t, resp.StatusCode, body)
 }
@@ -113,7 +113,7 @@ func setHeaders(req *http.Request, headers []v1alpha2.HTTPHeader) {
 
 // verifyAnswer compares an answer with the check. Its error does not repeat the body.
 func (x httpRequester) verifyAnswer(t Target, status int, body []byte) error {
-	answered := fmt.Sprintf("Pod %s answered %s to %s", t.Pod, describeStatus(status), x.Path)
+	answered := fmt.Sprintf("Pod %s returned %s to %s", t.Pod, describeStatus(status), x.Path)
 	switch {
 	case !x.acceptsStatus(status):
 		return fmt.Errorf("%s", answered)

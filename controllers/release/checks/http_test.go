@@ -118,9 +118,9 @@ func TestHTTP(t *testing.T) {
 		"200":                 {handler: replies(200)},
 		"204":                 {handler: replies(204)},
 		"399":                 {handler: replies(399)},
-		"400":                 {check: path, handler: replies(400), want: "Pod shop-0 answered 400 Bad Request to /healthz?deep=1"},
+		"400":                 {check: path, handler: replies(400), want: "Pod shop-0 returned 400 Bad Request to /healthz?deep=1"},
 		"500":                 {handler: replies(500), want: "500"},
-		"a status of its own": {handler: replies(599), want: "Pod shop-0 answered 599 to /"},
+		"a status of its own": {handler: replies(599), want: "Pod shop-0 returned 599 to /"},
 		"it requests the path": {check: path, handler: requires(func(r *http.Request) bool {
 			return r.Method == http.MethodGet && r.URL.String() == "/healthz?deep=1" && r.Header.Get("User-Agent") == "countersign-check"
 		})},
@@ -138,9 +138,9 @@ func TestHTTP(t *testing.T) {
 		"in a range, last":                      {check: v1alpha2.HTTPCheck{Statuses: []v1alpha2.StatusRange{"418-420"}}, handler: replies(420)},
 		"below a range":                         {check: v1alpha2.HTTPCheck{Statuses: []v1alpha2.StatusRange{"418-420"}}, handler: replies(417), want: "417"},
 		"above a range":                         {check: v1alpha2.HTTPCheck{Statuses: []v1alpha2.StatusRange{"418-420"}}, handler: replies(421), want: "421"},
-		"one that is not listed":                {check: v1alpha2.HTTPCheck{Statuses: []v1alpha2.StatusRange{"204"}}, handler: replies(200), want: "answered 200 OK"},
+		"one that is not listed":                {check: v1alpha2.HTTPCheck{Statuses: []v1alpha2.StatusRange{"204"}}, handler: replies(200), want: "returned 200 OK"},
 		"the text":                              {check: v1alpha2.HTTPCheck{BodyContains: "UP"}, handler: says(`{"status":"UP"}`)},
-		"another text":                          {check: v1alpha2.HTTPCheck{BodyContains: "UP"}, handler: says("hidden"), want: "answered 200 OK to /, but its first 64 KiB do not contain the text of bodyContains"},
+		"another text":                          {check: v1alpha2.HTTPCheck{BodyContains: "UP"}, handler: says("hidden"), want: "returned 200 OK to /, but its first 64 KiB do not contain the text of bodyContains"},
 		"a match":                               {check: v1alpha2.HTTPCheck{BodyMatches: `^version: \d+$`}, handler: says("version: 12")},
 		"no match":                              {check: v1alpha2.HTTPCheck{BodyMatches: `^version: \d+$`}, handler: says("hidden: 12"), want: "do not match bodyMatches"},
 		"no expression":                         {check: v1alpha2.HTTPCheck{BodyMatches: `(`}, handler: says("("), want: "bodyMatches is not a valid regular expression"},
@@ -153,19 +153,19 @@ func TestHTTP(t *testing.T) {
 			}
 			http.Redirect(w, r, "/elsewhere", http.StatusFound)
 		}},
-		"one that hangs": {handler: hangs, timeout: 1, want: "Pod shop-0 did not answer within 1 s"},
+		"one that hangs": {handler: hangs, timeout: 1, want: "Pod shop-0 did not respond within 1 s"},
 		"an answer that breaks off": {handler: func(w http.ResponseWriter, _ *http.Request) {
 			w.Header().Set("Content-Length", "100")
 			_, _ = w.Write([]byte("x"))
-		}, want: "closed the connection before the end of its answer"},
+		}, want: "closed the connection before the end of its response"},
 		"a long answer": {handler: says(strings.Repeat("x", 4*bodyLimit))},
 		"a head without an end": {handler: func(w http.ResponseWriter, _ *http.Request) {
 			w.Header().Set("X-A", strings.Repeat("x", 2*headerLimit))
-		}, want: "sent an invalid answer"},
+		}, want: "sent an invalid response"},
 		"a long head": {handler: func(w http.ResponseWriter, _ *http.Request) {
 			w.Header().Set("X-A", strings.Repeat("x", headerLimit*3/4))
 		}},
-		"an answer that is not HTTP":  {handler: raw("SSH-2.0-hidden\r\n"), want: "sent an invalid answer"},
+		"an answer that is not HTTP":  {handler: raw("SSH-2.0-hidden\r\n"), want: "sent an invalid response"},
 		"a reason of its own":         {handler: raw("HTTP/1.1 503 hidden\r\n\r\n"), want: "503 Service Unavailable"},
 		"nothing at all":              {handler: raw(""), want: "closed the connection"},
 		"an invalid path":             {check: v1alpha2.HTTPCheck{Path: "/%zz"}, handler: replies(200), want: "the HTTP request is invalid"},
@@ -231,7 +231,7 @@ func TestHandshakeEndsWithTheRequest(t *testing.T) {
 		}()
 		at := listener.Addr().(*net.TCPAddr)
 		check := v1alpha2.HTTPCheck{Path: "/", TLS: &v1alpha2.CheckTLS{InsecureSkipVerify: true}}
-		answers(t, put(t, v1alpha2.Check{HTTP: &check, TimeoutSeconds: 1}, Target{Pod: "shop-0", IP: at.IP.String(), Port: int32(at.Port)}), "did not answer within 1 s")
+		answers(t, put(t, v1alpha2.Check{HTTP: &check, TimeoutSeconds: 1}, Target{Pod: "shop-0", IP: at.IP.String(), Port: int32(at.Port)}), "did not respond within 1 s")
 		select {
 		case <-ended:
 		case <-time.After(longTimeout * time.Second):

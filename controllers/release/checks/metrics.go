@@ -14,12 +14,12 @@ import (
 var (
 	roundsTotal = prometheus.NewCounterVec(prometheus.CounterOpts{
 		Name: "countersign_check_runs_total",
-		Help: "Runs of checks, by result. Jobs are not included. " +
-			"If many runs are inconclusive, fix the check: status.checks of the Release says what was missing.",
+		Help: "Check runs, by result. Jobs are not included. If many runs are inconclusive, fix the check: status.checks of the Release " +
+			"says what was missing.",
 	}, []string{"kind", "stage", "result"})
 	roundDuration = prometheus.NewHistogramVec(prometheus.HistogramOpts{
 		Name:    "countersign_check_duration_seconds",
-		Help:    "Time that one run of a check took for all Pods. If it reaches timeoutSeconds, look at the endpoint that the check calls.",
+		Help:    "Duration of one check run, across all Pods. If it reaches timeoutSeconds, inspect the endpoint that the check calls.",
 		Buckets: []float64{.005, .01, .025, .05, .1, .25, .5, 1, 2.5, 5, 10, 30},
 	}, []string{"kind"})
 )

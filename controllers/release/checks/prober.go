@@ -323,8 +323,8 @@ func (p *Prober) askAll(ctx context.Context, release types.NamespacedName, run R
 	return errs
 }
 
-// A server that does not answer keeps its requests until their timeout, and many Releases can ask it at once. limiterOf returns a
-// limiter for that server alone, so that it delays no other check.
+// A server that does not respond keeps its requests until their timeout, and many Releases can query it concurrently. limiterOf
+// returns a limiter for that server alone, so that it delays no other check.
 //
 //guard:i18
 func (p *Prober) limiterOf(run Run) *limiter {

@@ -98,26 +98,26 @@ func TestPrometheus(t *testing.T) {
 		"a number as number":  {handler: says(`{"status":"success","data":{"resultType":"scalar","result":[1,0]}}`), want: "the result is not a number"},
 		"only a time":         {handler: says(`{"status":"success","data":{"resultType":"scalar","result":[1]}}`), want: "the result is not a number"},
 		"a matrix":            {handler: says(`{"status":"success","data":{"resultType":"matrix","result":[]}}`), want: "neither a vector nor a scalar"},
-		"no series at all":    {handler: says(`{"status":"success","data":{"resultType":"vector","result":{}}}`), want: "not in the format of Prometheus"},
-		"no status":           {handler: says(`{"data":{"resultType":"scalar","result":[1,"0"]}}`), want: "the server answered 200 OK"},
+		"no series at all":    {handler: says(`{"status":"success","data":{"resultType":"vector","result":{}}}`), want: "not in the Prometheus format"},
+		"no status":           {handler: says(`{"data":{"resultType":"scalar","result":[1,"0"]}}`), want: "the server returned 200 OK"},
 		"warnings":            {handler: says(strings.Replace(vector("0"), `"data"`, `"warnings":["hidden"],"data"`, 1)), want: "returned warnings"},
 		"an invalid query":    {handler: errs(400, "bad_data"), want: "cannot parse the query (bad_data)"},
-		"a query too far":     {handler: errs(503, "timeout"), want: "cannot answer the query (timeout)"},
-		"an unknown error":    {handler: errs(422, "hidden"), want: "the server answered 422 Unprocessable Entity"},
-		"an error as success": {handler: errs(200, "execution"), want: "cannot answer the query (execution)"},
+		"a query too far":     {handler: errs(503, "timeout"), want: "cannot run the query (timeout)"},
+		"an unknown error":    {handler: errs(422, "hidden"), want: "the server returned 422 Unprocessable Entity"},
+		"an error as success": {handler: errs(200, "execution"), want: "cannot run the query (execution)"},
 		"success as an error": {handler: func(w http.ResponseWriter, _ *http.Request) {
 			w.WriteHeader(500)
 			_, _ = w.Write([]byte(vector("0")))
-		}, want: "the server answered 500 Internal Server Error"},
-		"a redirect":                 {handler: func(w http.ResponseWriter, r *http.Request) { http.Redirect(w, r, "/elsewhere", http.StatusFound) }, want: "answered 302 Found"},
-		"another server":             {handler: says("<html>hidden</html>"), want: "not in the format of Prometheus; check address"},
-		"an answer that is not HTTP": {handler: raw("hidden\r\n\r\n"), want: "Prometheus sent an invalid answer"},
+		}, want: "the server returned 500 Internal Server Error"},
+		"a redirect":                 {handler: func(w http.ResponseWriter, r *http.Request) { http.Redirect(w, r, "/elsewhere", http.StatusFound) }, want: "returned 302 Found"},
+		"another server":             {handler: says("<html>hidden</html>"), want: "not in the Prometheus format; check address"},
+		"an answer that is not HTTP": {handler: raw("hidden\r\n\r\n"), want: "Prometheus sent an invalid response"},
 		"too long":                   {handler: says(strings.Replace(vector("0"), "{", "{"+strings.Repeat(" ", bodyLimit), 1)), want: "larger than 64 KiB"},
 		"one that breaks off": {handler: func(w http.ResponseWriter, _ *http.Request) {
 			w.Header().Set("Content-Length", "1000")
 			_, _ = w.Write([]byte(vector("0")))
-		}, want: "closed the connection before the end of its answer"},
-		"one that hangs": {handler: hangs, timeout: 1, want: "Prometheus did not answer in time"},
+		}, want: "closed the connection before the end of its response"},
+		"one that hangs": {handler: hangs, timeout: 1, want: "Prometheus did not respond in time"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

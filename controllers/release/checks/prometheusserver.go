@@ -117,5 +117,5 @@ func (t *templateReader) readAuthorization(ctx context.Context, key types.Namesp
 	case user != "":
 		return "Basic " + base64.StdEncoding.EncodeToString([]byte(user+":"+password)), nil
 	}
-	return "", unclearErrorf("Secret %s has no login; ask the platform team to add the key token, or username and password", key)
+	return "", unclearErrorf("Secret %s has no credentials; ask the platform team to add the key token, or username and password", key)
 }

@@ -43,9 +43,9 @@ func TestPrometheusWithALogin(t *testing.T) {
 	}{
 		"a token":             {func(given) {}, ""},
 		"a password":          {data(map[string][]byte{"username": []byte("me"), "password": []byte("hidden")}), ""},
-		"a wrong token":       {data(map[string][]byte{"token": []byte("also hidden")}), "refuses the query with status 401"},
+		"a wrong token":       {data(map[string][]byte{"token": []byte("also hidden")}), "rejected the query with status 401"},
 		"an invalid token":    {data(map[string][]byte{"token": []byte("hidden\x00")}), "Prometheus "},
-		"other keys":          {data(map[string][]byte{"tls.key": []byte("hidden")}), "has no login"},
+		"other keys":          {data(map[string][]byte{"tls.key": []byte("hidden")}), "has no credentials"},
 		"no CheckTemplate":    {func(g given) { g.template.Name = "other" }, "CheckTemplate errors does not exist"},
 		"only the public CAs": {func(g given) { g.template.Spec.Prometheus.TLS = nil }, "has an invalid certificate"},
 		"a team's Secret":     {func(g given) { g.login.Namespace = shop.Namespace }, "Secret countersign-system/login does not exist"},
@@ -54,7 +54,7 @@ func TestPrometheusWithALogin(t *testing.T) {
 		"a Release cannot name an address outside":                {func(g given) { g.check.TemplateRef, g.check.Prometheus.TLS = nil, nil }, "address does not name a Service"},
 		"a Release gets neither the login nor the headers": {func(g given) {
 			g.check.TemplateRef, g.check.Prometheus.Address, g.check.Prometheus.TLS = nil, service, nil
-		}, "not in the format of Prometheus"},
+		}, "not in the Prometheus format"},
 	} {
 		t.Run("sec/125 "+name, func(t *testing.T) {
 			shared := v1alpha2.PrometheusCheck{

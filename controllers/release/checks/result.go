@@ -37,7 +37,7 @@ func parseResponse(status int, body []byte) (float64, error) {
 	case status != http.StatusOK || reportsError:
 		return 0, refusalError(status, r.ErrorType)
 	case err != nil:
-		return 0, unclearErrorf("the answer is not in the format of Prometheus; check address")
+		return 0, unclearErrorf("the response is not in the Prometheus format; check address")
 	case len(r.Warnings) > 0:
 		return 0, unclearErrorf("Prometheus returned warnings, so data can be missing")
 	}
@@ -60,14 +60,14 @@ func isKnownErrorType(kind string) bool {
 func refusalError(status int, kind string) error {
 	switch {
 	case status == http.StatusUnauthorized || status == http.StatusForbidden:
-		return unclearErrorf("Prometheus refuses the query with status %d; "+
-			"ask the platform team for a CheckTemplate with a valid login", status)
+		return unclearErrorf("Prometheus rejected the query with status %d; ask the platform team for a CheckTemplate with valid "+
+			"credentials", status)
 	case kind == "bad_data":
 		return unclearErrorf("Prometheus cannot parse the query (bad_data); fix it")
 	case isKnownErrorType(kind):
-		return unclearErrorf("Prometheus cannot answer the query (%s)", kind)
+		return unclearErrorf("Prometheus cannot run the query (%s)", kind)
 	}
-	return unclearErrorf("the server answered %s to the query; check address", describeStatus(status))
+	return unclearErrorf("the server returned %s to the query; check address", describeStatus(status))
 }
 
 // parseVector returns the value of a vector, which must have exactly one series.
@@ -80,7 +80,7 @@ func parseVector(result json.RawMessage) (float64, error) {
 	err := json.Unmarshal(result, &series)
 	switch {
 	case err != nil:
-		return 0, unclearErrorf("the result is not in the format of Prometheus")
+		return 0, unclearErrorf("the result is not in the Prometheus format")
 	case len(series) == 0:
 		return 0, errNoResult
 	case len(series) > 1:

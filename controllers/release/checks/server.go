@@ -46,7 +46,7 @@ func (s *server) connectByTemplate(ctx context.Context, a *asker, address *url.U
 	return nil
 }
 
-// dial leaves room for the handshake, the headers and the framing of the body.
+// dial allows extra bytes for the handshake, the headers and the framing of the body.
 func (s *server) dial(ctx context.Context, network, to string) (net.Conn, error) {
 	return dialAtMost(ctx, network, to, int64(2*s.bodyLimit))
 }
@@ -67,9 +67,9 @@ func (s *server) fetch(req *http.Request) (status int, body []byte, err error) {
 	body, err = io.ReadAll(io.LimitReader(resp.Body, int64(s.bodyLimit)+1))
 	switch {
 	case err != nil:
-		return 0, nil, unclearErrorf("%s closed the connection before the end of its answer", s.name)
+		return 0, nil, unclearErrorf("%s closed the connection before the end of its response", s.name)
 	case len(body) > s.bodyLimit:
-		return 0, nil, unclearErrorf("the answer of %s is larger than %d KiB; use a query that returns less", s.name, s.bodyLimit>>10)
+		return 0, nil, unclearErrorf("the response of %s is larger than %d KiB; use a query that returns less", s.name, s.bodyLimit>>10)
 	}
 	return resp.StatusCode, body, nil
 }

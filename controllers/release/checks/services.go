@@ -18,8 +18,8 @@ import (
 )
 
 // serviceResolver finds the cluster IP of a Service from its DNS name, without DNS. The query of a Release can
-// go only to a Service. Otherwise, somebody could use a check to reach other addresses from the
-// operator, such as the metadata server of its node.
+// go only to a Service. Otherwise, a user could use a check to reach other addresses from the operator, such
+// as the metadata server of its node.
 type serviceResolver struct {
 	reader client.Reader
 	cache  readCache[types.NamespacedName, netip.Addr]

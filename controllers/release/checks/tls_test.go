@@ -82,7 +82,7 @@ func TestTLS(t *testing.T) {
 			}
 		})
 	}
-	answers(t, put(t, v1alpha2.Check{HTTP: &v1alpha2.HTTPCheck{Path: "/"}}, to), "answered 400")
+	answers(t, put(t, v1alpha2.Check{HTTP: &v1alpha2.HTTPCheck{Path: "/"}}, to), "returned 400")
 }
 
 // Messages do not repeat the API server's errors about Secrets. Certificates are not read again

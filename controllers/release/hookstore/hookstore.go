@@ -1,8 +1,8 @@
 // Copyright The Countersign Authors.
 // SPDX-License-Identifier: Apache-2.0
 
-// Package hookstore stores the hook Jobs of governed namespaces, because their tools delete them long before people approve.
-// It then lets each Job complete that the webhook holds. Package hook describes the whole way.
+// Package hookstore stores the hook Jobs of governed namespaces, because deployment tools such as Helm delete them long
+// before the approval. It then lets each Job complete that the webhook holds. Package hook describes the whole flow.
 //
 // It is a controller of its own, because a hook can arrive before its Release. Helm waits for it, so no fault of a Release may delay it.
 package hookstore
@@ -35,6 +35,7 @@ import (
 	"github.com/countersign/countersign/controllers/release/caches"
 	"github.com/countersign/countersign/internal/revision/configcopy"
 	"github.com/countersign/countersign/internal/revision/speccheck"
+	"github.com/countersign/countersign/internal/server/scope"
 	"github.com/countersign/countersign/internal/workload/application"
 	"github.com/countersign/countersign/internal/workload/hook"
 )
@@ -48,7 +49,7 @@ const (
 // maxRemembered limits Reconciler.storedBefore.
 const maxRemembered = 4096
 
-// workers is the number of namespaces that the controller handles at once.
+// workers is the number of namespaces that the controller handles concurrently.
 const workers = 4
 
 // direct keeps the client from waiting for a cache that has only the metadata of an object.
@@ -62,6 +63,8 @@ type Reconciler struct {
 	Live client.Reader
 	// Now returns the time.
 	Now func() time.Time
+	// Scope has the watched namespaces. Defaults to all.
+	Scope scope.Scope
 	// Jobs reads the metadata of hook Jobs. SetupWithManager sets it to the cache from caches.NewHookJobCache.
 	Jobs client.Reader
 
@@ -71,7 +74,7 @@ type Reconciler struct {
 
 // SetupWithManager adds the controller to a manager.
 func (r *Reconciler) SetupWithManager(ctx context.Context, mgr ctrl.Manager) error {
-	jobs, err := caches.NewHookJobCache(ctx, mgr)
+	jobs, err := caches.NewHookJobCache(ctx, mgr, r.Scope)
 	if err != nil {
 		return err
 	}
@@ -94,6 +97,9 @@ func (r *Reconciler) SetupWithManager(ctx context.Context, mgr ctrl.Manager) err
 
 // Reconcile handles the namespace that has the name of the request.
 func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reconcile.Result, error) {
+	if !r.Scope.Has(req.Name) {
+		return reconcile.Result{}, nil
+	}
 	namespace := &corev1.Namespace{}
 	if err := r.Client.Get(ctx, req.NamespacedName, namespace); err != nil || namespace.DeletionTimestamp != nil {
 		return reconcile.Result{}, client.IgnoreNotFound(err)

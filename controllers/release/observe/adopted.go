@@ -26,8 +26,8 @@ import (
 )
 
 // A new Release can adopt an application that already runs. Until the first promotion, readInitialRevision resolves the
-// revision that the objects in spec.workloads ran at that time. It keeps the copies that the operator has made for that
-// revision, so the revision stays the same if somebody changes or deletes an original.
+// revision that the objects in spec.workloads ran at that time. It keeps the snapshots that the operator has made for
+// that revision, so the revision stays the same if a user changes or deletes an original.
 //
 //guard:i1
 func (o *Observer) readInitialRevision(ctx context.Context, w *world.World) error {
@@ -64,7 +64,9 @@ func (o *Observer) readInitialRevision(ctx context.Context, w *world.World) erro
 	initial.Config, initial.Missing = apply.ResolveCopies(w, initial.Revision, used)
 	for _, c := range initial.Config {
 		isDeleted := !w.Originals[c.Original()].Exists && !c.Absent
-		isInSpec := slices.ContainsFunc(w.Config.Wanted, func(wanted v1alpha2.ConfigSnapshot) bool { return wanted.Original() == c.Original() })
+		isInSpec := slices.ContainsFunc(w.Config.Wanted, func(wanted v1alpha2.ConfigSnapshot) bool {
+			return wanted.Original() == c.Original()
+		})
 		if isDeleted && !isInSpec {
 			initial.CopiesOfDeletedOriginals = append(initial.CopiesOfDeletedOriginals, c)
 		}

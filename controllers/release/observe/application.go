@@ -83,7 +83,7 @@ func (o *Observer) findWorkloadsOfApplication(w *world.World) {
 		isNamed := func(ref v1alpha2.WorkloadSpec) bool {
 			return string(ref.Kind) == object.Kind && ref.Source == object.Name
 		}
-		// Somebody could remove the mark of the chart together with a change.
+		// A user could remove the mark of the chart together with a change.
 		wasListed := func(old v1alpha2.UnmanagedWorkloadStatus) bool {
 			return old.Kind == object.Kind && old.Name == object.Name
 		}
@@ -179,7 +179,7 @@ func (o *Observer) listKind(
 
 // A candidate can wait for days, and its namespace rarely changes. So a watch for each kind replaces the repeated lists.
 const (
-	// watchAfter spares these watches for a version that people approve at once.
+	// watchAfter spares these watches for a version that is approved immediately.
 	watchAfter = 30 * time.Second
 	// watchSeconds also ends a watch that no candidate needs any more.
 	watchSeconds int64 = 1800
@@ -242,5 +242,5 @@ func describeOtherObject(kind string, object client.Object) world.UnmanagedWorkl
 	}
 }
 
-// shortHashLength is enough that nobody can find a changed template with the same hash.
+// shortHashLength is long enough that an attacker cannot find a changed template with the same hash.
 const shortHashLength = 32

@@ -31,7 +31,7 @@ import (
 	"github.com/countersign/countersign/internal/server/memsize"
 )
 
-// Anybody can write attestations, and a rollback must not wait for them. So everything about them has a limit.
+// Anyone can write attestations, and a rollback must not wait for them. So everything about them has a limit.
 const (
 	// maxConfigMaps is how many of the newest ConfigMaps of a namespace count.
 	maxConfigMaps = 1000
@@ -48,7 +48,7 @@ const (
 // releasePrefix begins the subject of an attestation that is about the manifests of a Release, and not about an image.
 const releasePrefix = "release:"
 
-// statementHash identifies a statement. Anybody can store the same statement in several ConfigMaps.
+// statementHash identifies a statement. Anyone can store the same statement in several ConfigMaps.
 type statementHash = [sha256.Size]byte
 
 // verifiedConfigMap is what the operator remembers about one version of a ConfigMap.

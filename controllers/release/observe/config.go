@@ -136,7 +136,7 @@ func (o *Observer) readCopies(ctx context.Context, w *world.World) error {
 		list.SetGroupVersionKind(corev1.SchemeGroupVersion.WithKind(string(kind) + "List"))
 		err := o.Client.List(ctx, list, client.InNamespace(rel.Namespace), client.MatchingLabels{v1alpha2.ReleaseLabel: rel.Name})
 		if err != nil {
-			return fmt.Errorf("list the copies of %ss of Release %s/%s: %w", kind, rel.Namespace, rel.Name, err)
+			return fmt.Errorf("list the snapshots of %ss of Release %s/%s: %w", kind, rel.Namespace, rel.Name, err)
 		}
 		for i := range list.Items {
 			ref := v1alpha2.ConfigRef{Kind: kind, Name: list.Items[i].Name}

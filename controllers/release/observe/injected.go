@@ -17,7 +17,7 @@ import (
 )
 
 // findInjectedConfig finds the injected ConfigMaps and Secrets that come from the same chart or application as the Release. A listed
-// object stays listed, because somebody could remove the chart's mark together with a change.
+// object stays listed, because a user could remove the chart's mark together with a change.
 func (o *Observer) findInjectedConfig(ctx context.Context, w *world.World) {
 	for _, ref := range w.InjectedConfig() {
 		if slices.Contains(w.Release.Status.InjectedConfig, ref) || o.isOfApplication(ctx, w, ref) {

@@ -78,8 +78,8 @@ func (o *Observer) readPodsOfJob(ctx context.Context, job *batchv1.Job) (pods []
 	return pods, nil
 }
 
-// A program that shuts down gracefully exits with 0, and Kubernetes then counts its deleted Pod as a success. lacksPodOfResult reports
-// whether a Job has succeeded or used up its retries with a Pod that is gone, or that somebody has stopped.
+// A process that shuts down gracefully exits with 0, and Kubernetes then counts its deleted Pod as a success. lacksPodOfResult reports
+// whether a Job has succeeded or used up its retries with a Pod that is gone, or that was stopped.
 //
 //guard:i20
 func lacksPodOfResult(job *batchv1.Job, pods []corev1.Pod) bool {

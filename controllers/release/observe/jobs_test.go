@@ -131,9 +131,9 @@ func TestTrouble(t *testing.T) {
 		"NoImage":    {of(corev1.ContainerStatus{State: waits("ImagePullBackOff")}), "its container test cannot start with image test:1 (ImagePullBackOff)"},
 		"Pulling":    {of(corev1.ContainerStatus{State: waits("ErrImagePull")}), "its container test cannot start with image test:1 (ImagePullBackOff)"},
 		"Succeeded":  {of(corev1.ContainerStatus{State: ended(0, "fine")}), ""},
-		"Failed":     {of(corev1.ContainerStatus{State: ended(3, "")}), "its container test ended with exit code 3"},
-		"Says":       {of(corev1.ContainerStatus{State: ended(1, "no\n answer"+strings.Repeat("x", 300))}), `its container test ended with exit code 1 and the message "no answerx`},
-		"Restarted":  {of(corev1.ContainerStatus{State: waits("CrashLoopBackOff"), LastTerminationState: ended(1, "bad")}), `its container test ended with exit code 1 and the message "bad"`},
+		"Failed":     {of(corev1.ContainerStatus{State: ended(3, "")}), "its container test exited with code 3"},
+		"Says":       {of(corev1.ContainerStatus{State: ended(1, "no\n answer"+strings.Repeat("x", 300))}), `its container test exited with code 1 and the message "no answerx`},
+		"Restarted":  {of(corev1.ContainerStatus{State: waits("CrashLoopBackOff"), LastTerminationState: ended(1, "bad")}), `its container test exited with code 1 and the message "bad"`},
 		"Unassigned": {corev1.PodStatus{Conditions: []corev1.PodCondition{{Type: corev1.PodScheduled, Status: corev1.ConditionFalse, Message: "0/1 nodes"}}}, "its Pod p cannot be scheduled (0/1 nodes)"},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -58,7 +58,7 @@ type Memory struct {
 	// listings has the last list of the other objects in each namespace. runningListings has the key of each list that is being read.
 	listings        versionCache[listing]
 	runningListings sync.Map
-	// listingTurn lets only one of these lists read at a time. The operator runs few reads at once, and a rollback needs the others.
+	// listingTurn lets only one of these lists read at a time. The operator runs few concurrent reads, and a rollback needs the others.
 	listingTurn sync.Mutex
 	// unchanged has the objects of each kind and namespace for which a watch has seen no change. watches counts these watches.
 	unchanged sync.Map
@@ -108,7 +108,7 @@ func (c configData) knowsKeys(keys []configcopy.Key) bool {
 // versionCacheLimit is how many objects a versionCache remembers. When it is reached, each new object replaces a random one.
 const versionCacheLimit = 50_000
 
-// versionCache has a value for the latest version of each object. Nobody changes a value after put. The zero value is ready to use.
+// versionCache has a value for the latest version of each object. Values are immutable after put. The zero value is ready to use.
 type versionCache[V any] struct {
 	mu      sync.Mutex
 	entries map[objectKey]versioned[V]

@@ -37,6 +37,7 @@ import (
 	"github.com/countersign/countersign/internal/revision"
 	"github.com/countersign/countersign/internal/revision/digest"
 	"github.com/countersign/countersign/internal/rollout/world"
+	"github.com/countersign/countersign/internal/server/scope"
 )
 
 // reader is a fake API server. It counts reads, can return an error for one kind, and lists the last object
@@ -123,7 +124,7 @@ func see(t *testing.T, objects ...client.Object) world.World {
 // inCache returns the objects as they are in the operator's cache.
 func inCache(t *testing.T, objects []client.Object) (cached []client.Object) {
 	t.Helper()
-	options, err := caches.Options()
+	options, err := caches.Options(scope.Scope{})
 	if err != nil {
 		t.Fatal(err)
 	}

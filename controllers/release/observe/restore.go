@@ -42,7 +42,7 @@ func ownStatus(rel *v1alpha2.Release) v1alpha2.ReleaseStatus {
 	}
 }
 
-// restorersOf returns the programs that the policies trust to restore backups.
+// restorersOf returns the service accounts and other automation that the policies trust to restore backups.
 func restorersOf(w *world.World) []string {
 	return approval.TrustedTo(w.Policies, v1alpha2.RestoreBackups)
 }

@@ -34,7 +34,7 @@ func (o *Observer) readServices(ctx context.Context, w *world.World) error {
 		if err != nil {
 			return err
 		}
-		// If somebody has created the Service of another Release again, it has no label yet, and waits for that Release.
+		// If a user has created the Service of another Release again, it has no label yet, and waits for that Release.
 		if promotedBy := o.index.Promoted[ref.Name]; svc.Exists && promotedBy != release {
 			svc.Owner = cmp.Or(svc.Owner, promotedBy)
 		}
@@ -151,7 +151,7 @@ func fillService(svc *world.Service, object *corev1.Service, rel *v1alpha2.Relea
 	svc.HasOwnerAndEpoch = svc.Owner != "" && object.Annotations[v1alpha2.EpochAnnotation] == strconv.FormatInt(svc.Epoch, 10)
 	svc.Unsupported = whyUnsupported(object)
 	if svc.Owner == rel.Name && object.Labels[v1alpha2.RoleLabel] == v1alpha2.RolePreview {
-		svc.Owner = "" // Admission lets nobody change the role, so the operator cannot route it.
+		svc.Owner = "" // Admission denies every change of the role, so the operator cannot route it.
 		svc.Unsupported = cmp.Or(svc.Unsupported, "is a preview Service. List a Service from your own manifests")
 	}
 	svc.HasDirectLoadBalancer = caches.HasDirectLoadBalancer(object)
@@ -181,7 +181,7 @@ func fillService(svc *world.Service, object *corev1.Service, rel *v1alpha2.Relea
 
 // readPreview reads a preview Service into preview, which already has its name.
 func (o *Observer) readPreview(ctx context.Context, w *world.World, preview *world.Preview) error {
-	// A promotion has routed a Service with this name. Even if somebody has deleted that Service, its users would reach the candidate.
+	// A promotion has routed a Service with this name. Even if a user has deleted that Service, its users would reach the candidate.
 	preview.Foreign = o.index.Promoted[preview.Name] != ""
 	if preview.Foreign {
 		return nil
@@ -258,11 +258,11 @@ func selectedColor(release string, selector map[string]string) (color v1alpha2.C
 // a restore from a backup.
 const maxEpochAhead = 1_000_000_000
 
-// epochOf returns the epoch of a Service, or 0 if the annotation is missing or invalid. It
-// ignores the annotation while no Release owns the Service, because then anybody can write it.
-// The policy only-releases-route-traffic protects it afterwards. If the policy was missing, somebody may have
-// written the largest possible number, after which no switch would be possible. So an epoch far ahead of
-// statusEpoch is invalid.
+// epochOf returns the epoch of a Service, or 0 if the annotation is missing or invalid. It ignores the
+// annotation while no Release owns the Service, because then anyone can write it. The policy
+// only-releases-route-traffic protects it afterwards. If the policy was missing, a user may have written the
+// largest possible number, after which no switch would be possible. So an epoch far ahead of statusEpoch is
+// invalid.
 //
 //guard:i5
 func epochOf(svc *corev1.Service, statusEpoch int64) int64 {
@@ -356,8 +356,9 @@ func (o *Observer) readEndpoints(ctx context.Context, w *world.World, svc *world
 // EndpointSlice, or the Endpoints object that Kubernetes mirrored to one. first is empty if there is
 // no such object. hasUnlabeledSlices is true if a slice lacks the label that keeps people from writing it.
 //
-// If somebody removes a selector, Kubernetes leaves the Endpoints behind and mirrors them. It deletes the mirrored slice when
+// If a user removes a selector, Kubernetes leaves the Endpoints behind and mirrors them. It deletes the mirrored slice when
 // the Service has a selector again. While the Service awaits a selector, such a slice counts only as unlabeled.
+// See https://kubernetes.io/docs/concepts/services-networking/endpoint-slices/#endpointslice-mirroring
 func (o *Observer) findForeignEndpoints(
 	ctx context.Context, namespace, service string, isAwaitingSelector bool,
 ) (first string, hasUnlabeledSlices bool, err error) {

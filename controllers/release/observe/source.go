@@ -308,7 +308,7 @@ func (o *Observer) readReplicaSets(
 //guard:i6
 func (o *Observer) takeTemplateFromPods(ctx context.Context, set *appsv1.ReplicaSet) error {
 	if checkSize(set.Spec.Template) != nil {
-		return nil // The caller refuses it.
+		return nil // The caller rejects it.
 	}
 	selector, err := metav1.LabelSelectorAsSelector(set.Spec.Selector)
 	if err != nil {

@@ -128,7 +128,7 @@ func kustomize(t *testing.T, directories ...string) map[string]object {
 }
 
 // TestSame checks that the chart with default values is the same as config/crd and config/default.
-// Exceptions are the namespace, which has to exist before helm install, and Helm's annotations.
+// Exceptions are the namespace, which has to exist before helm install, and the annotations for Helm and Argo CD.
 func TestSame(t *testing.T) {
 	want := kustomize(t, "config/crd", "config/default")
 	for key := range kustomize(t, "config/default") {
@@ -163,7 +163,7 @@ func withoutHelm(o object) {
 	m := o["metadata"].(map[string]any)
 	annotations, _ := m["annotations"].(map[string]any)
 	for name := range annotations {
-		if strings.HasPrefix(name, "helm.sh/") {
+		if strings.HasPrefix(name, "helm.sh/") || strings.HasPrefix(name, "argocd.argoproj.io/") {
 			delete(annotations, name)
 		}
 	}
@@ -213,6 +213,41 @@ func TestGenerated(t *testing.T) {
 	for _, file := range there {
 		if _, made := files[directory+"/templates/"+filepath.Base(file)]; !made {
 			t.Errorf("the source of %s was deleted; run: make generate", filepath.Base(file))
+		}
+	}
+}
+
+// CRDs and admission policies follow the Kubernetes convention of a domain as the suffix.
+func TestClusterScopedNamesAreOurs(t *testing.T) {
+	for _, o := range mustRender(t, "firstPolicy: {groups: [qa]}") {
+		name := at(o, "metadata.name").(string)
+		isOurs := strings.HasPrefix(name, "countersign") || strings.HasSuffix(name, ".countersign.dev") || o["kind"] == "ApprovalPolicy"
+		if at(o, "metadata.namespace") == nil && !isOurs {
+			t.Errorf("%s can collide with an object of another chart", o.key())
+		}
+	}
+}
+
+// The docs explain each resource that a namespace-scoped installation can access in the whole cluster.
+func TestClusterWidePermissionsAreDocumented(t *testing.T) {
+	page, err := os.ReadFile(filepath.Join(root, "docs/security/permissions.md"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, table, _ := strings.Cut(string(page), "## Cluster-wide permissions")
+	table, _, _ = strings.Cut(table, "\n## ")
+	objects := mustRender(t, "watchNamespaces: [shop]")
+	for _, binding := range objects {
+		if binding["kind"] != "ClusterRoleBinding" {
+			continue
+		}
+		role := objects[fmt.Sprint("ClusterRole <nil>/", at(binding, "roleRef.name"))]
+		for _, rule := range role["rules"].([]any) {
+			for _, resource := range at(rule, "resources").([]any) {
+				if !strings.Contains(table, fmt.Sprintf("`%s`", resource)) {
+					t.Errorf("the table lacks %s of %s", resource, role.key())
+				}
+			}
 		}
 	}
 }
@@ -285,23 +320,41 @@ func TestValues(t *testing.T) {
 			{"podAnnotations", "{a: b}", "spec.template.metadata.annotations", `{"a":"b"}`},
 			{"podSecurityContext", "{runAsUser: 7, seccompProfile: null}", pod + "securityContext", `{"runAsNonRoot":true,"runAsUser":7}`},
 			{"containerSecurityContext", "{runAsGroup: 7}", container + "securityContext.runAsGroup", `7`},
+			{"extraArgs", "[--a=b]", container + "args." + []string{"7", "5", "12"}[i], `"--a=b"`},
+			{"extraVolumes", "[{name: a}]", pod + "volumes." + []string{"0", "0", "2"}[i], `{"name":"a"}`},
+			{"extraVolumeMounts", "[{name: a}]", container + "volumeMounts." + []string{"0", "0", "2"}[i], `{"name":"a"}`},
+			{"topologySpreadConstraints", "[{topologyKey: zone}]", pod + "topologySpreadConstraints", `[{"topologyKey":"zone"}]`},
 			{"extraEnv", "[{name: A, value: b}]", container + "env." + []string{"4", "2", "1"}[i], `{"name":"A","value":"b"}`},
 		} {
 			begin := []string{"operator: {", "webhook: {", on}[i]
 			rows = append(rows, row{name + "." + r[0], begin + r[0] + ": " + r[1] + "}", all[i : i+1], r[2], r[3]})
 		}
 	}
+	ingress := []string{"Ingress " + namespace + "/countersign-web"}
+	rows = append(rows, []row{
+		{"web.ingress.enabled", on + "ingress: {enabled: true}}", ingress, "spec.rules.0.host", `"a.example.com"`},
+		{"web.ingress.className", on + "ingress: {enabled: true, className: a}}", ingress, "spec.ingressClassName", `"a"`},
+		{"web.ingress.annotations", on + "ingress: {enabled: true, annotations: {a: b}}}", ingress, "metadata.annotations", `{"a":"b"}`},
+		{"web.ingress.tlsSecretName", on + "ingress: {enabled: true, tlsSecretName: a}}", ingress, "spec.tls.0.secretName", `"a"`},
+		{"fullnameOverride", on + "}\nfullnameOverride: gate", []string{"Deployment " + namespace + "/gate-web"}, pod + "serviceAccountName", `"gate-web"`},
+		{"fullnameOverride", "fullnameOverride: gate", []string{"Deployment " + namespace + "/gate-operator"}, pod + "serviceAccountName", `"countersign-operator"`},
+		{"crds.enabled", "crds: {enabled: false}", []string{"CustomResourceDefinition <nil>/releases.countersign.dev"}, "", ""},
+		{"watchNamespaces", "watchNamespaces: [a, b]", both[:1], container + "args.7", `"--watch-namespaces=a,b"`},
+		{"watchNamespaces", "watchNamespaces: [a, b]", both[1:], container + "args.5", `"--watch-namespaces=a,b"`},
+		{"watchNamespaces", "watchNamespaces: [a]", []string{"RoleBinding a/countersign-operator-workloads"}, "roleRef.name", `"countersign-operator-workloads"`},
+		{"watchNamespaces", "watchNamespaces: [a]", []string{"ClusterRoleBinding <nil>/countersign-operator-workloads"}, "", ""},
+	}...)
 	byDefault := mustRender(t, "")
 	for _, row := range append(rows, []row{
-		{"image.repository", "image: {repository: example.com/a/b}", both, container + "image", `"example.com/a/b:v1"`},
-		{"image.registry", on + "}\nimage: {registry: 'registry.example.com:5000/mirror', repository: example.com/a/b}", all, container + "image", `"registry.example.com:5000/mirror/a/b:v1"`},
-		{"image.registry", "image: {registry: registry.example.com, repository: a/b}", both, container + "image", `"registry.example.com/a/b:v1"`},
+		{"image.repository", "image: {repository: example.com/a/b}", both, container + "image", `"example.com/a/b:v0.4.0"`},
+		{"image.registry", on + "}\nimage: {registry: 'registry.example.com:5000/mirror', repository: example.com/a/b}", all, container + "image", `"registry.example.com:5000/mirror/a/b:v0.4.0"`},
+		{"image.registry", "image: {registry: registry.example.com, repository: a/b}", both, container + "image", `"registry.example.com/a/b:v0.4.0"`},
 		{"commonLabels", on + "}\ncommonLabels: {team: a}", all, "spec.template.metadata.labels.team", `"a"`},
 		{"serviceAccount.annotations", "serviceAccount: {annotations: {a: b}}", accounts[:1], "metadata.annotations", `{"a":"b"}`},
 		{"webhook.serviceAccount.annotations", "webhook: {serviceAccount: {annotations: {a: b}}}", accounts[1:2], "metadata.annotations", `{"a":"b"}`},
 		{"web.serviceAccount.annotations", on + "serviceAccount: {annotations: {a: b}}}", accounts[2:], "metadata.annotations", `{"a":"b"}`},
-		{"operator.volumes", "operator: {volumes: [{name: ca}]}", both[:1], pod + "volumes", `[{"name":"ca"}]`},
-		{"operator.volumeMounts", "operator: {volumeMounts: [{name: ca}]}\nnotifications: {url: 'https://hooks.example.com/x'}", both[:1], container + "volumeMounts.1", `{"name":"ca"}`},
+		{"operator.extraVolumes", "operator: {extraVolumes: [{name: ca}]}", both[:1], pod + "volumes", `[{"name":"ca"}]`},
+		{"operator.extraVolumeMounts", "operator: {extraVolumeMounts: [{name: ca}]}\nnotifications: {url: 'https://hooks.example.com/x'}", both[:1], container + "volumeMounts.1", `{"name":"ca"}`},
 		{"trustImpersonation", "trustImpersonation: true", both[1:], container + "args.5", `"--logins={\"authentication.kubernetes.io/credential-id\":\"JTI=\",\"countersign.dev/login\":\"\",\"impersonation\":\"\"}"`},
 		{"image.tag", "image: {tag: v2}", both, container + "image", `"countersign.local/operator:v2"`},
 		{"image.digest", "image: {digest: '" + digest + "'}", both, container + "image", `"countersign.local/operator@` + digest + `"`},
@@ -347,14 +400,14 @@ func TestValues(t *testing.T) {
 		{"platform", "platform: certificates", both[1:], container + "args.6", `"--people=([^:/@]+:)?[^:/@]+@[^:/@]+|[^:/]+"`},
 		{"people", `people: 'sso:.+\.x'`, both[:1], container + "args.7", `"--people=sso:.+\\.x"`},
 		{"people", `people: 'sso:.+\.x'`, []string{"ValidatingAdmissionPolicy <nil>/votes-are-personal.countersign.dev"}, "spec.variables.5.expression", `"r'sso:.+\\.x'"`},
-		{"programs", "programs: ci-.*", both[1:], container + "args.5", `"--programs=ci-.*"`},
-		{"programs", "programs: ci-.*", []string{"ValidatingAdmissionPolicy <nil>/requests-name-their-sender.countersign.dev"}, "spec.variables.5.expression", `"r'ci-.*'"`},
+		{"automation", "automation: ci-.*", both[1:], container + "args.5", `"--automation=ci-.*"`},
+		{"automation", "automation: ci-.*", []string{"ValidatingAdmissionPolicy <nil>/requests-name-their-sender.countersign.dev"}, "spec.variables.5.expression", `"r'ci-.*'"`},
 		{"logLevel", "logLevel: debug", both[:1], container + "args.7", `"--zap-log-level=debug"`},
 		{"logLevel", "logLevel: debug", both[1:], container + "args.5", `"--zap-log-level=debug"`},
 		{"priorityClassName", "priorityClassName: mine", both, pod + "priorityClassName", `"mine"`},
-		{"podDisruptionBudget.create", "podDisruptionBudget: {create: false}", []string{
+		{"podDisruptionBudget.enabled", "podDisruptionBudget: {enabled: false}", []string{
 			"PodDisruptionBudget " + namespace + "/countersign-operator", "PodDisruptionBudget " + namespace + "/countersign-webhook"}, "", ""},
-		{"networkPolicy.create", "networkPolicy: {create: false}", []string{
+		{"networkPolicy.enabled", "networkPolicy: {enabled: false}", []string{
 			"NetworkPolicy " + namespace + "/countersign-operator", "NetworkPolicy " + namespace + "/countersign-webhook"}, "", ""},
 		{"networkPolicy.apiServers", "networkPolicy: {apiServers: [10.0.0.1/32, 'fd00::1/128']}", []string{"NetworkPolicy " + namespace + "/countersign-webhook"},
 			"spec.ingress.0", `{"from":[{"ipBlock":{"cidr":"10.0.0.1/32"}},{"ipBlock":{"cidr":"fd00::1/128"}}],"ports":[{"port":"webhook","protocol":"TCP"}]}`},
@@ -362,14 +415,14 @@ func TestValues(t *testing.T) {
 			"spec.ingress.0.from.0.namespaceSelector.matchExpressions.0.values", `["monitoring"]`},
 		{"networkPolicy.metricsNamespaces", "networkPolicy: {metricsNamespaces: [monitoring]}", []string{"NetworkPolicy " + namespace + "/countersign-webhook"},
 			"spec.ingress.1.from.0.namespaceSelector.matchExpressions.0.values", `["monitoring"]`},
-		{"firstPolicy.create", "firstPolicy: {create: false}", []string{"ApprovalPolicy <nil>/default"}, "", ""},
+		{"firstPolicy.enabled", "firstPolicy: {enabled: false}", []string{"ApprovalPolicy <nil>/default"}, "", ""},
 		{"firstPolicy.namespaces", "firstPolicy: {namespaces: [shop, till]}", []string{"ApprovalPolicy <nil>/default"}, "spec.namespaces", `["shop","till"]`},
 		{"firstPolicy.approvals", "firstPolicy: {approvals: 2}", []string{"ApprovalPolicy <nil>/default"}, "spec.rules.0.requiredApprovals", `2`},
 		{"firstPolicy.groups", "firstPolicy: {groups: [qa]}", []string{"ApprovalPolicy <nil>/default"}, "spec.rules.0", `{"canVeto":true,"groups":["qa"],"name":"approver","requiredApprovals":1}`},
 		{"firstPolicy.groups", "firstPolicy: {namespaces: [shop], groups: ['team:qa']}", []string{"RoleBinding shop/countersign-approvers", "ClusterRoleBinding <nil>/countersign-approvers"}, "subjects.0.name", `"team:qa"`},
-		{"serviceMonitor.create", "serviceMonitor: {create: true}", []string{"ServiceMonitor " + namespace + "/countersign"}, "spec.endpoints.0.tlsConfig.serverName", `"countersign-webhook.countersign-system.svc"`},
-		{"serviceMonitor.labels", "serviceMonitor: {create: true, labels: {a: b}}", []string{"ServiceMonitor " + namespace + "/countersign"}, "metadata.labels", `{"a":"b"}`},
-		{"serviceMonitor.interval", "serviceMonitor: {create: true, interval: 30s}", []string{"ServiceMonitor " + namespace + "/countersign"}, "spec.endpoints.0.interval", `"30s"`},
+		{"serviceMonitor.enabled", "serviceMonitor: {enabled: true}", []string{"ServiceMonitor " + namespace + "/countersign"}, "spec.endpoints.0.tlsConfig.serverName", `"countersign-webhook.countersign-system.svc"`},
+		{"serviceMonitor.labels", "serviceMonitor: {enabled: true, labels: {a: b}}", []string{"ServiceMonitor " + namespace + "/countersign"}, "metadata.labels", `{"a":"b"}`},
+		{"serviceMonitor.interval", "serviceMonitor: {enabled: true, interval: 30s}", []string{"ServiceMonitor " + namespace + "/countersign"}, "spec.endpoints.0.interval", `"30s"`},
 		{"audit.bucket", "audit: {bucket: 'https://s3.example.com/records/prod'}", both[:1], container + "args.7", `"--audit-bucket=https://s3.example.com/records/prod"`},
 		{"audit.secret", "audit: {secret: s}", both[:1], container + "envFrom.0.secretRef.name", `"s"`},
 		{"audit.maxSize", "audit: {maxSize: 1Gi}", both[:1], container + "args.7", `"--audit-max-size=1Gi"`},
@@ -384,10 +437,10 @@ func TestValues(t *testing.T) {
 		{"notifications.ca", "notifications: {url: 'https://hooks.example.com/x', ca: true}", both[:1], container + "args.9", `"--notify-ca-file=/etc/countersign/notifications/ca.crt"`},
 		{"notifications.reasons", "notifications: {url: 'https://hooks.example.com/x', reasons: [RolledBack, ReleaseHalted]}", both[:1], container + "args.9", `"--notify-reasons=RolledBack,ReleaseHalted"`},
 		{"notifications.retryFor", "notifications: {url: 'https://hooks.example.com/x', retryFor: 1h}", both[:1], container + "args.9", `"--notify-retry-for=1h"`},
-		{"prometheusRule.create", "prometheusRule: {create: true}", []string{"PrometheusRule " + namespace + "/countersign"}, "spec.groups.0.name", `"countersign-releases"`},
-		{"prometheusRule.labels", "prometheusRule: {create: true, labels: {a: b}}", []string{"PrometheusRule " + namespace + "/countersign"}, "metadata.labels", `{"a":"b"}`},
-		{"dashboard.create", "dashboard: {create: true}", []string{"ConfigMap " + namespace + "/countersign-dashboard"}, "metadata.labels", `{"grafana_dashboard":"1"}`},
-		{"dashboard.labels", "dashboard: {create: true, labels: {a: b}}", []string{"ConfigMap " + namespace + "/countersign-dashboard"}, "metadata.labels.a", `"b"`},
+		{"prometheusRule.enabled", "prometheusRule: {enabled: true}", []string{"PrometheusRule " + namespace + "/countersign"}, "spec.groups.0.name", `"countersign-releases"`},
+		{"prometheusRule.labels", "prometheusRule: {enabled: true, labels: {a: b}}", []string{"PrometheusRule " + namespace + "/countersign"}, "metadata.labels", `{"a":"b"}`},
+		{"dashboard.enabled", "dashboard: {enabled: true}", []string{"ConfigMap " + namespace + "/countersign-dashboard"}, "metadata.labels", `{"grafana_dashboard":"1"}`},
+		{"dashboard.labels", "dashboard: {enabled: true, labels: {a: b}}", []string{"ConfigMap " + namespace + "/countersign-dashboard"}, "metadata.labels.a", `"b"`},
 	}...) {
 		tried[row.value] = true
 		t.Run(row.yaml, func(t *testing.T) {
@@ -435,29 +488,30 @@ func names(p property, path string) (all []string) {
 // TestWrongValues checks that the message names the invalid value and the reason.
 func TestWrongValues(t *testing.T) {
 	for values, want := range map[string]string{
-		"replicas: 3":                                  "'replicas' not allowed",
-		"operator: {replica: 3}":                       "'replica' not allowed",
-		"operator: {replicas: 0}":                      "/operator/replicas",
-		"operator: {replicas: many}":                   "/operator/replicas",
-		"operator: {resources: {limit: {}}}":           "'limit' not allowed",
-		"operator: {keyAge: 90d}":                      "/operator/keyAge",
-		"operator: {keyOverlap: week}":                 "/operator/keyOverlap",
-		"webhook: {replicas: 11}":                      "/webhook/replicas",
-		"webhook: {nodeSelector: {a: 1}}":              "/webhook/nodeSelector/a",
-		"image: {digest: abc}":                         "/image/digest",
-		"image: {repository: ''}":                      "/image/repository",
-		"image: {tag: 'a b'}":                          "/image/tag",
-		"image: {pullPolicy: Sometimes}":               "/image/pullPolicy",
-		"imagePullSecrets: [pull]":                     "/imagePullSecrets/0",
-		"web: {enabled: true}":                         "requires web.url",
-		"web: {url: 'http://a.example.com'}":           "/web/url",
-		"commonLabels: {app.kubernetes.io/name: a}":    "app.kubernetes.io/name",
-		"logins: {impersonation: ''}":                  "impersonation",
-		"logLevel: loud":                               "/logLevel",
-		"podDisruptionBudget: {create: 'yes'}":         "/podDisruptionBudget/create",
-		"networkPolicy: {apiServers: [kubernetes]}":    "/networkPolicy/apiServers/0",
-		"firstPolicy: {enabled: true}":                 "'enabled' not allowed",
-		"serviceMonitor: {create: true, interval: 30}": "/serviceMonitor/interval",
+		"replicas: 3":                                   "'replicas' not allowed",
+		"operator: {replica: 3}":                        "'replica' not allowed",
+		"operator: {replicas: 0}":                       "/operator/replicas",
+		"operator: {replicas: many}":                    "/operator/replicas",
+		"operator: {resources: {limit: {}}}":            "'limit' not allowed",
+		"operator: {keyAge: 90d}":                       "/operator/keyAge",
+		"operator: {keyOverlap: week}":                  "/operator/keyOverlap",
+		"webhook: {replicas: 11}":                       "/webhook/replicas",
+		"webhook: {nodeSelector: {a: 1}}":               "/webhook/nodeSelector/a",
+		"image: {digest: abc}":                          "/image/digest",
+		"image: {repository: ''}":                       "/image/repository",
+		"image: {tag: 'a b'}":                           "/image/tag",
+		"image: {pullPolicy: Sometimes}":                "/image/pullPolicy",
+		"imagePullSecrets: [pull]":                      "/imagePullSecrets/0",
+		"web: {enabled: true}":                          "requires web.url",
+		"web: {url: 'http://a.example.com'}":            "/web/url",
+		"commonLabels: {app.kubernetes.io/name: a}":     "app.kubernetes.io/name",
+		"logins: {impersonation: ''}":                   "impersonation",
+		"logLevel: loud":                                "/logLevel",
+		"podDisruptionBudget: {enabled: 'yes'}":         "/podDisruptionBudget/enabled",
+		"networkPolicy: {apiServers: [kubernetes]}":     "/networkPolicy/apiServers/0",
+		"firstPolicy: {create: true}":                   "'create' not allowed",
+		"watchNamespaces: ['team-*']":                   "/watchNamespaces/0",
+		"serviceMonitor: {enabled: true, interval: 30}": "/serviceMonitor/interval",
 	} {
 		t.Run(values, func(t *testing.T) {
 			_, _, err := render(t, namespace, values)
@@ -473,7 +527,7 @@ func TestWrongValues(t *testing.T) {
 
 func TestNotes(t *testing.T) {
 	for values, want := range map[string]string{
-		"": "kubectl create rolebinding approvers -n default --clusterrole=countersign-release-approver", "firstPolicy: {create: false}": "kubectl get approvalpolicies",
+		"": "kubectl create rolebinding approvers -n default --clusterrole=countersign-release-approver", "firstPolicy: {enabled: false}": "kubectl get approvalpolicies",
 	} {
 		_, notes, err := render(t, "release-tools", values)
 		if err != nil {

@@ -9,6 +9,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 
 	"sigs.k8s.io/yaml"
@@ -40,7 +41,7 @@ var edits = map[string][]edit{
 		annotations("  name: countersign-operator\n", "serviceAccount.annotations"),
 		annotations("  name: countersign-webhook\n", "webhook.serviceAccount.annotations"),
 	},
-	"manager/webhook.yaml": append(deployment("webhook", "        - --memory-limit=$(MEMORY_LIMIT)\n", logLevel+loginsFlag+webFlag),
+	"manager/webhook.yaml": append(deployment("webhook", "        - --memory-limit=$(MEMORY_LIMIT)\n", commonFlags), webhookVolumes,
 		edit{from: "--webhook-port=9443", to: "--webhook-port={{ .Values.webhook.port }}", times: 1},
 		edit{from: "containerPort: 9443", to: "containerPort: {{ .Values.webhook.port }}", times: 1},
 		edit{from: "      serviceAccountName: countersign-webhook\n", to: `      serviceAccountName: countersign-webhook
@@ -49,6 +50,7 @@ var edits = map[string][]edit{
       dnsPolicy: ClusterFirstWithHostNet
       {{- end }}
 `, times: 1}),
+	"webhook/configuration.yaml":             {onlyWatchedNamespaces},
 	"policy/votes-are-personal.yaml":         {acceptedLogins, namesOfPeople},
 	"policy/requests-name-their-sender.yaml": {acceptedLogins, namesOfPeople},
 	"manager/network.yaml": {{
@@ -84,6 +86,8 @@ var edits = map[string][]edit{
   annotations:
     helm.sh/hook: post-install
     helm.sh/hook-delete-policy: hook-failed
+    # Argo CD would run this hook after each sync, and so reset a policy that its owners have edited.
+    argocd.argoproj.io/hook: Skip
 `,
 		times: 1,
 	}, {
@@ -100,12 +104,28 @@ var edits = map[string][]edit{
 	}},
 }
 
-// keep tells Helm not to delete an object.
-var keep = edit{from: "  annotations:\n    controller-gen", to: "  annotations:\n    helm.sh/resource-policy: keep\n    controller-gen", times: 1}
+// keep tells Helm and Argo CD never to delete a CRD, even after crds.enabled is turned off. A client-side apply would store the whole
+// CRD in an annotation. See https://argo-cd.readthedocs.io/en/stable/user-guide/sync-options/.
+var keep = edit{from: "  annotations:\n    controller-gen", to: `  annotations:
+    helm.sh/resource-policy: keep
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false,ServerSideApply=true
+    controller-gen`, times: 1}
+
+// onlyWatchedNamespaces keeps the API server from sending the Secrets and workloads of other namespaces to the webhook.
+var onlyWatchedNamespaces = edit{from: governedSelector, to: governedSelector + `    {{- with .Values.watchNamespaces }}
+    matchExpressions:
+    - {key: kubernetes.io/metadata.name, operator: In, values: {{ append . "countersign-probe" | toJson }}}
+    {{- end }}
+`, times: 12}
+
+const governedSelector = "    matchLabels:\n      admission.countersign.dev/governed: \"true\"\n"
+
+// renamedKinds follow the value fullnameOverride. The admission policies and the operator refer to other objects by name.
+var renamedKinds = []string{"Deployment", "PodDisruptionBudget", "NetworkPolicy"}
 
 // volumes mounts the Secrets for notifications and for chats, and the volumes of the values. Each Secret is
 // mounted as a directory, so that a new key or channel needs no restart.
-var volumes = edit{from: "      terminationGracePeriodSeconds", to: `        {{- if or .Values.notifications.url $chat .Values.operator.volumeMounts }}
+var volumes = edit{from: "      terminationGracePeriodSeconds", to: `        {{- if or .Values.notifications.url $chat .Values.operator.extraVolumeMounts }}
         volumeMounts:
         {{- if $chat }}
         - {name: chat, mountPath: /etc/countersign/chat, readOnly: true}
@@ -113,11 +133,11 @@ var volumes = edit{from: "      terminationGracePeriodSeconds", to: `        {{-
         {{- if .Values.notifications.url }}
         - {name: notifications, mountPath: /etc/countersign/notifications, readOnly: true}
         {{- end }}
-        {{- range .Values.operator.volumeMounts }}
+        {{- range .Values.operator.extraVolumeMounts }}
         - {{ toJson . }}
         {{- end }}
         {{- end }}
-      {{- if or .Values.notifications.url $chat .Values.operator.volumes }}
+      {{- if or .Values.notifications.url $chat .Values.operator.extraVolumes }}
       volumes:
       {{- if $chat }}
       - {name: chat, secret: {secretName: {{ quote (.Values.chat.secret | default "countersign-chat") }}}}
@@ -125,9 +145,17 @@ var volumes = edit{from: "      terminationGracePeriodSeconds", to: `        {{-
       {{- if .Values.notifications.url }}
       - {name: notifications, secret: {secretName: {{ quote .Values.notifications.secret }}}}
       {{- end }}
-      {{- range .Values.operator.volumes }}
+      {{- range .Values.operator.extraVolumes }}
       - {{ toJson . }}
       {{- end }}
+      {{- end }}
+      terminationGracePeriodSeconds`, times: 1}
+
+var webhookVolumes = edit{from: "      terminationGracePeriodSeconds", to: `        {{- with .Values.webhook.extraVolumeMounts }}
+        volumeMounts: {{ toJson . }}
+        {{- end }}
+      {{- with .Values.webhook.extraVolumes }}
+      volumes: {{ toJson . }}
       {{- end }}
       terminationGracePeriodSeconds`, times: 1}
 
@@ -152,8 +180,8 @@ var acceptedLogins = edit{
 
 // namesOfPeople replaces the defaults of internal/approval/identity.
 var namesOfPeople = edit{
-	from:  "r'([^:/@]+:)?[^:/@]+@[^:/@]+'\n  - name: programs\n    expression: r''",
-	to:    "r'{{ include \"countersign.people\" . }}'\n  - name: programs\n    expression: r'{{ .Values.programs }}'",
+	from:  "r'([^:/@]+:)?[^:/@]+@[^:/@]+'\n  - name: automation\n    expression: r''",
+	to:    "r'{{ include \"countersign.people\" . }}'\n  - name: automation\n    expression: r'{{ .Values.automation }}'",
 	times: 1,
 }
 
@@ -163,8 +191,8 @@ const loginsFlag = `        {{- if or .Values.platform .Values.logins .Values.tr
         {{- if or .Values.platform .Values.people }}
         - '--people={{ include "countersign.people" . }}'
         {{- end }}
-        {{- with .Values.programs }}
-        - '--programs={{ . }}'
+        {{- with .Values.automation }}
+        - '--automation={{ . }}'
         {{- end }}
 `
 
@@ -178,7 +206,12 @@ const logLevel = `        {{- with .Values.logLevel }}
         {{- end }}
 `
 
-const flags = logLevel + loginsFlag + webFlag + `        {{- with .Values.operator.keyAge }}
+const commonFlags = logLevel + loginsFlag + webFlag + `        {{- with .Values.watchNamespaces }}
+        - --watch-namespaces={{ join "," . }}
+        {{- end }}
+`
+
+const flags = commonFlags + `        {{- with .Values.operator.keyAge }}
         - --key-age={{ . }}
         {{- end }}
         {{- with .Values.operator.workers }}
@@ -234,7 +267,7 @@ func deployment(name, last, flags string) []edit {
       {{- toYaml . | nindent 6 }}
       {{- end }}
 `, times: 1},
-		{from: "        image: countersign.local/operator:v1\n", to: `        image: {{ include "countersign.image" . }}
+		{from: "        image: countersign.local/operator:v0.4.0\n", to: `        image: {{ include "countersign.image" . }}
         {{- with .Values.image.pullPolicy }}
         imagePullPolicy: {{ . }}
         {{- end }}
@@ -247,7 +280,13 @@ func deployment(name, last, flags string) []edit {
 		{from: podSecurity, to: "      securityContext: {{ toJson .Values." + name + ".podSecurityContext }}\n", times: 1},
 		{from: containerSecurity, to: "        securityContext: {{ toJson .Values." + name + ".containerSecurityContext }}\n", times: 1},
 		{from: "        ports:\n", to: "        {{- range .Values." + name + ".extraEnv }}\n        - {{ toJson . }}\n        {{- end }}\n        ports:\n", times: 1},
-		{from: last, to: last + flags, times: 1},
+		{from: last, to: last + flags + "        {{- range .Values." + name + ".extraArgs }}\n        - {{ quote . }}\n        {{- end }}\n", times: 1},
+		{from: "      topologySpreadConstraints:\n", to: `      {{- with .Values.` + name + `.topologySpreadConstraints }}
+      topologySpreadConstraints: {{ toJson . }}
+      {{- else }}
+      topologySpreadConstraints:
+`, times: 1},
+		{from: "      containers:\n", to: "      {{- end }}\n      containers:\n", times: 1},
 		{from: resources, to: "        resources:\n          {{- toYaml .Values." + name + ".resources | nindent 10 }}\n", times: 1},
 		{from: "      terminationGracePeriodSeconds: 30\n", to: `      terminationGracePeriodSeconds: 30
       {{- with .Values.` + name + `.nodeSelector }}
@@ -287,10 +326,11 @@ const resources = "        resources:\n          requests:\n            cpu: 100
 
 // conditions decide by kind which objects the chart installs.
 var conditions = map[string]string{
-	"PodDisruptionBudget": ".Values.podDisruptionBudget.create",
-	"NetworkPolicy":       ".Values.networkPolicy.create",
-	// If the policy exists, somebody may have changed it since an earlier installation.
-	"ApprovalPolicy": `and .Values.firstPolicy.create (not (and (.Capabilities.APIVersions.Has "countersign.dev/v1alpha2/ApprovalPolicy") (lookup "countersign.dev/v1alpha2" "ApprovalPolicy" "" "default")))`,
+	"CustomResourceDefinition": ".Values.crds.enabled",
+	"PodDisruptionBudget":      ".Values.podDisruptionBudget.enabled",
+	"NetworkPolicy":            ".Values.networkPolicy.enabled",
+	// If the policy exists, its owners may have changed it since an earlier installation.
+	"ApprovalPolicy": `and .Values.firstPolicy.enabled (not (and (.Capabilities.APIVersions.Has "countersign.dev/v1alpha2/ApprovalPolicy") (lookup "countersign.dev/v1alpha2" "ApprovalPolicy" "" "default")))`,
 }
 
 // generate returns all generated files by their path in the repository.
@@ -310,6 +350,13 @@ func generate(root string) (map[string][]byte, error) {
 	name := "docs/reference/helm-values.md"
 	page, err := os.ReadFile(filepath.Join(root, name))
 	if err != nil {
+		return nil, err
+	}
+	if files[name], err = replaceTable(page, schema.table()); err != nil {
+		return nil, err
+	}
+	name = directory + "/README.md"
+	if page, err = os.ReadFile(filepath.Join(root, name)); err != nil {
 		return nil, err
 	}
 	files[name], err = replaceTable(page, schema.table())
@@ -385,6 +432,12 @@ func template(source string, manifest []byte) ([]byte, error) {
 		}
 		document = strings.ReplaceAll(strings.TrimSuffix(document, "\n"), everywhere.from, everywhere.to) + "\n"
 		document = withCommonLabels(document)
+		if slices.Contains(renamedKinds, o.Kind) {
+			document = strings.Replace(document, "\n  name: countersign-", "\n  name: {{ include \"countersign.fullname\" . }}-", 1)
+		}
+		if source == "rbac/all-namespaces.yaml" { // templates/watch-namespaces.yaml has the RoleBindings
+			document = "{{- if not .Values.watchNamespaces }}\n" + document + "{{- end }}\n"
+		}
 		if condition := conditions[o.Kind]; condition != "" {
 			document = "{{- if " + condition + " }}\n" + document + "{{- end }}\n"
 		}

@@ -14,9 +14,9 @@ import (
 const everything = `
 web: {enabled: true, url: 'https://a.example.com', issuer: 'https://b.example.com', clientID: c}
 firstPolicy: {groups: [qa]}
-serviceMonitor: {create: true}
-prometheusRule: {create: true}
-dashboard: {create: true}
+serviceMonitor: {enabled: true}
+prometheusRule: {enabled: true}
+dashboard: {enabled: true}
 `
 
 func TestEachObjectHasTheCommonLabels(t *testing.T) {

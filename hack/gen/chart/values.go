@@ -128,7 +128,7 @@ func wrap(text string, width int) (lines []string) {
 // table returns the table of values in docs/reference/helm-values.md.
 func (p property) table() string {
 	var out strings.Builder
-	out.WriteString("| value | default | |\n|---|---|---|\n")
+	out.WriteString("| Value | Default | Description |\n|---|---|---|\n")
 	p.rows(&out, "")
 	return out.String()
 }
@@ -150,7 +150,7 @@ func replaceTable(page []byte, table string) ([]byte, error) {
 	before, rest, begins := strings.Cut(string(page), tableBegin)
 	_, after, ends := strings.Cut(rest, tableEnd)
 	if !begins || !ends {
-		return nil, errors.New("docs/reference/helm-values.md has no markers for the table of values")
+		return nil, errors.New("a page has no markers for the table of values")
 	}
 	return []byte(before + tableBegin + table + tableEnd + after), nil
 }

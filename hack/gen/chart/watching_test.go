@@ -13,7 +13,7 @@ import (
 // TestWatching checks that the chart has the alerts and the dashboard of config/observability, with
 // the namespace of the installation.
 func TestWatching(t *testing.T) {
-	const values = "prometheusRule: {create: true}\ndashboard: {create: true}"
+	const values = "prometheusRule: {enabled: true}\ndashboard: {enabled: true}"
 	want, got := kustomize(t, "config/observability"), mustRender(t, values)
 	rule, dashboard := "PrometheusRule "+namespace+"/countersign", "ConfigMap "+namespace+"/countersign-dashboard"
 	if !reflect.DeepEqual(got[rule]["spec"], want[rule]["spec"]) || want[rule] == nil {

@@ -56,7 +56,7 @@ func main() {
 		count += len(findings)
 	}
 	if count > 0 {
-		log.Fatalf(`statements that are hard to read: %d; see CONTRIBUTING.md, "Write readable Go"`, count)
+		log.Fatalf(`statements that are hard to read: %d; see CONTRIBUTING.md, "Go style"`, count)
 	}
 }
 

@@ -1,13 +1,13 @@
 // Copyright The Countersign Authors.
 // SPDX-License-Identifier: Apache-2.0
 
-// Package apianswer judges the answer of an HTTP API with the CEL expressions of a check:
+// Package apianswer evaluates an HTTP API's response with a check's CEL expressions:
 //
 //	judge, err := apianswer.Compile(template.Spec.API)
 //	verdict, err := judge.Evaluate(body, request, subject, time.Now())
 //
-// Only true is a yes, and only false is a no. Everything else is an error, which promotes nothing and rolls nothing back. An answer
-// can have data that the team of a Release must not see, so no error repeats a part of it.
+// Only true passes, and only false fails. Any other result is an error, which triggers neither a promotion nor a rollback. A response
+// can contain data that the Release's team must not see, so errors never quote it.
 //
 // The library is cel-go, because platform teams know CEL from Kubernetes, and because it limits the cost of an expression. This
 // package is separate from apirequest, so that the plugin does not contain that library.
@@ -60,7 +60,7 @@ var environment = sync.OnceValues(func() (*cel.Env, error) {
 // explainedError is an error of an expression whose text has no part of the answer.
 type explainedError struct{ error }
 
-var errNoData = explainedError{errors.New("the answer lacks the data that the CheckTemplate requires")}
+var errNoData = explainedError{errors.New("the response lacks the data that the CheckTemplate requires")}
 
 // requireData is the function required. The macro all is true for an empty list, and a test for its size would make missing data
 // a no. So required(list).all(...) makes it an error.
@@ -114,14 +114,14 @@ func compileExpression(field, text string, want *cel.Type) (cel.Program, error) 
 	return env.Program(checked, cel.CostLimit(costLimit))
 }
 
-// Verdict is a clear answer.
+// Verdict is a conclusive result.
 type Verdict struct {
 	Yes bool
 	// Shows is the result of that expression, with any characters and any length. It is empty if the expression fails.
 	Shows string
 }
 
-// Evaluate judges the body of an answer. Its errors are messages for the team of the Release.
+// Evaluate evaluates a response body. Its errors are messages for the team of the Release.
 //
 //guard:i8
 func (j *Judge) Evaluate(body []byte, request apirequest.Request, subject apirequest.AskedRevision, now time.Time) (Verdict, error) {
@@ -131,7 +131,7 @@ func (j *Judge) Evaluate(body []byte, request apirequest.Request, subject apireq
 		return Verdict{}, errors.New("the response has too many fields or list items; use a query that returns less")
 	}
 	if err != nil {
-		return Verdict{}, errors.New("the answer is not JSON")
+		return Verdict{}, errors.New("the response is not JSON")
 	}
 	variables := map[string]any{
 		"answer":           answer,
@@ -140,7 +140,7 @@ func (j *Judge) Evaluate(body []byte, request apirequest.Request, subject apireq
 		"digest":           subject.Digest,
 		"start":            subject.Start,
 		"now":              now,
-		"deployment":       valueOrError(subject.Deployment, "the Release has no Services, and so no Deployment of a color"),
+		"deployment":       valueOrError(subject.Deployment, "the Release has no Services, so it has no blue/green Deployment"),
 		"image":            valueOrError(request.Image, "the variable image needs ${image} in the request"),
 		"ticket":           valueOrError(request.Ticket, "the variable ticket needs ${ticket} in the request"),
 		"images":           listOrError(subject.Images),
@@ -194,14 +194,14 @@ func (j *Judge) explainError(err error) error {
 		return explained
 	}
 	if _, is := errors.AsType[interpreter.EvalCancelledError](err); is {
-		return errors.New("passes costs too much for an answer of this size")
+		return errors.New("passes exceeds the CEL cost limit for this response")
 	}
 	field, lacksField := strings.CutPrefix(err.Error(), "no such key: ")
 	switch {
 	case lacksField && strings.Contains(j.text, field):
-		return fmt.Errorf("the answer lacks the field %q, which passes reads", field)
+		return fmt.Errorf("the response lacks the field %q, which passes reads", field)
 	case lacksField || strings.HasPrefix(err.Error(), "index out of bounds"):
-		return errors.New("the answer lacks an element that passes reads")
+		return errors.New("the response lacks an element that passes reads")
 	}
-	return errors.New("the answer has a value of another type than passes expects")
+	return errors.New("a value in the response has a type that passes does not expect")
 }

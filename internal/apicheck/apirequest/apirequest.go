@@ -1,13 +1,13 @@
 // Copyright The Countersign Authors.
 // SPDX-License-Identifier: Apache-2.0
 
-// Package apirequest makes the requests of a check of the kind api, by replacing its placeholders:
+// Package apirequest builds the HTTP requests of an api check by substituting its placeholders:
 //
 //	requests, err := apirequest.Build(template.Spec.API, subject, time.Now())
 //
 // Developers choose some of the values, such as the name of a ticket. Escaping cannot make them safe, because a value often
-// lands in the query language of the server, where a quote or a space would change the question. So each placeholder has a
-// fixed alphabet, and a request with any other value is never sent. Package apianswer judges what the server answers.
+// lands in the query language of the server, where a quote or a space would alter the query. So each placeholder has a
+// fixed alphabet, and a request with any other value is never sent. Package apianswer evaluates the response.
 package apirequest
 
 import (
@@ -26,7 +26,7 @@ import (
 	"github.com/countersign/countersign/internal/text/wording"
 )
 
-// AskedRevision is the revision that a request asks about.
+// AskedRevision is the revision that a request queries.
 type AskedRevision struct {
 	Namespace, Release, Digest string
 	// Deployment runs the revision. It is empty for a Release without colors.
@@ -52,31 +52,31 @@ type Values struct {
 // maxValues limits the requests for one answer.
 const maxValues = 64
 
-// Get returns the list. A question about each element of an empty list would always get a yes, so that is an error too.
+// Get returns the list. A query for each element of an empty list would always pass, so that is an error too.
 //
 //guard:i8
 func (v Values) Get() ([]string, error) {
 	switch {
 	case v.Problem != "" || len(v.List) == 0:
-		return nil, errors.New(cmp.Or(v.Problem, "the revision has no ticket or image to ask about"))
+		return nil, errors.New(cmp.Or(v.Problem, "the revision has no ticket or image to query"))
 	case len(v.List) > maxValues:
-		return nil, fmt.Errorf("the revision has more than %d tickets or images; release fewer changes at once", maxValues)
+		return nil, fmt.Errorf("the revision has more than %d tickets or images; split it into smaller releases", maxValues)
 	}
 	return v.List, nil
 }
 
-// Request is an HTTP request without a login.
+// Request is an HTTP request without credentials.
 type Request struct {
 	// Method is GET, or POST if there is a Body.
 	Method  string
 	URL     *url.URL
 	Headers []v1alpha2.HTTPHeader
 	Body    string
-	// Image or Ticket is the value that this request asks about, if the check has that placeholder.
+	// Image or Ticket is the value that this request queries, if the check has that placeholder.
 	Image, Ticket string
 }
 
-// String returns the request for people, with one line for each parameter and header.
+// String formats the request for display, with one line for each parameter and header.
 func (r Request) String() string {
 	address := *r.URL
 	address.RawQuery = ""
@@ -154,7 +154,7 @@ func Build(api *v1alpha2.APICheck, subject AskedRevision, now time.Time) (reques
 	return requests, nil
 }
 
-// fillRequest replaces all placeholders at once, so a value can never bring in another placeholder.
+// fillRequest replaces all placeholders in a single pass, so a value can never bring in another placeholder.
 //
 //guard:i8
 func fillRequest(api *v1alpha2.APICheck, values map[string]string) (Request, error) {
@@ -166,7 +166,7 @@ func fillRequest(api *v1alpha2.APICheck, values map[string]string) (Request, err
 		case alphabet == nil || value == "":
 			return Request{}, fmt.Errorf("the CheckTemplate uses %s, which has no value here", placeholder)
 		case !alphabet.MatchString(value):
-			return Request{}, fmt.Errorf("the operator does not send %q as %s, because its characters could change the question",
+			return Request{}, fmt.Errorf("the operator does not send %q as %s, because its characters could alter the query",
 				wording.Shorten(value, 64), placeholder)
 		}
 		plain = append(plain, placeholder, value)
@@ -216,7 +216,7 @@ func Problems(api *v1alpha2.APICheck) (problems []string) {
 		}
 	}
 	if api.Uses(v1alpha2.QueryImage) && api.Uses(v1alpha2.QueryTicket) {
-		problems = append(problems, "spec.api asks for each ${image} and for each ${ticket}; write one CheckTemplate for each of them")
+		problems = append(problems, "spec.api uses both ${image} and ${ticket}; write one CheckTemplate for each of them")
 	}
 	for name := range api.Query {
 		if anyPlaceholder.MatchString(name) {

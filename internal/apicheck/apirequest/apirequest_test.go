@@ -34,12 +34,12 @@ func TestBuild(t *testing.T) {
 		"one request":        {"${namespace}/${release}/${deployment}/${start}/${now}", nil, "prod/shop/shop-blue/1767268740/1767268800"},
 		"one for each":       {"${ticket}", nil, "SHOP-1 SHOP-2"},
 		"an image in a path": {"${image}", nil, "registry.example.com:5000%2Fteam%2Fshop@" + digest},
-		"no ticket":          {"${ticket}", func(s *apirequest.AskedRevision) { s.Tickets = listOf() }, "the revision has no ticket or image to ask about"},
+		"no ticket":          {"${ticket}", func(s *apirequest.AskedRevision) { s.Tickets = listOf() }, "the revision has no ticket or image to query"},
 		"an incomplete list": {"${image}", func(s *apirequest.AskedRevision) { s.Images.Problem = "a tag" }, "a tag"},
 		"no Pods":            {"${pods}", nil, "the CheckTemplate uses ${pods}, which has no value here"},
 		"an unknown name":    {"${tikket}", nil, "the CheckTemplate uses ${tikket}, which has no value here"},
 		"one bad ticket": {"${ticket}", func(s *apirequest.AskedRevision) { s.Tickets = listOf("SHOP-1", "1' OR '1") },
-			`the operator does not send "1' OR '1" as ${ticket}, because its characters could change the question`},
+			`the operator does not send "1' OR '1" as ${ticket}, because its characters could alter the query`},
 	} {
 		changed := subject
 		if tc.change != nil {

@@ -31,8 +31,8 @@ import (
 	"github.com/countersign/countersign/internal/text/jsonsize"
 )
 
-// UnknownAuthor is among the authors of a change if the Git host could not name everybody who wrote it.
-// It is no person, and it costs one more approval. A change without authors means the same.
+// UnknownAuthor is among the authors of a change if the Git host could not name all of its authors. It is no
+// person, and it costs one more approval. A change without authors means the same.
 const UnknownAuthor = "unknown"
 
 // MaxSize is the largest size of an envelope in bytes, without compression.
@@ -134,7 +134,7 @@ type limitedEnvelope struct {
 // their keys. The envelope can be gzipped, and inside a Sigstore bundle as cosign writes it
 // (https://docs.sigstore.dev/about/bundle). Open ignores the certificates and log entries of a bundle.
 //
-// Anybody can write envelopes, so Open parses the statement only after it has verified the signature.
+// Anyone can write envelopes, so Open parses the statement only after it has verified the signature.
 func Open(raw []byte, keys []crypto.PublicKey) (*Statement, map[int]string, error) {
 	plain, err := Decompress(raw)
 	if err != nil {
@@ -182,7 +182,7 @@ func decodeBase64(text string) ([]byte, bool) {
 }
 
 // verifySignatures returns the valid signatures by the positions of their keys. It encodes each signature again,
-// because anybody can make the base64 of a signature longer with line breaks.
+// because anyone can make the base64 of a signature longer with line breaks.
 func verifySignatures(message []byte, signatures []dsse.Signature, keys []crypto.PublicKey) map[int]string {
 	sum := sha256.Sum256(message)
 	verify := func(key crypto.PublicKey, signature []byte) bool {

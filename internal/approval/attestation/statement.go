@@ -101,7 +101,7 @@ func NamesAccount(name, account string) bool {
 }
 
 // dependencyBots write what the configuration in the repository tells them. Renovate has an ID, because
-// anybody can give an app that name on their own GitHub server.
+// anyone can give an app that name on their own GitHub server.
 var dependencyBots = []string{"github:dependabot[bot]", "github:renovate[bot]#29139614"}
 
 // IsIndependentBot reports whether a person can review what a bot writes, because they cannot control it.

@@ -31,7 +31,7 @@ import (
 // release a change that both have once had in a candidate.
 
 // These are the limits of each list of changes. A change that does not fit keeps only its authors. Each promotion frees half of the
-// room, so the changes of past months never make somebody an author of everything.
+// capacity, so the changes of past months never make a user an author of everything.
 const (
 	maxChanges       = 32
 	maxChangedFields = 1024
@@ -90,7 +90,7 @@ func (list Changes) With(changes ...v1alpha2.AuthoredChange) Changes {
 	return list
 }
 
-// AfterPromotion drops the forgotten changes, and keeps the latest others that fit into half of the room.
+// AfterPromotion drops the forgotten changes, and keeps the latest others that fit into half of the capacity.
 //
 //guard:i6
 func (list Changes) AfterPromotion() (kept Changes) {
@@ -192,7 +192,7 @@ func Attribute(content revision.Revision, base Baseline, replaced *v1alpha2.Cand
 	return Attribution{Changes: changes, Withdrawn: withdrawn, RepeatsUnknownChange: inherited.HasUnknownAuthor()}
 }
 
-// latestWriters returns who has written the Release or some changed objects since the replaced candidate. Somebody who only gives
+// latestWriters returns who has written the Release or some changed objects since the replaced candidate. A user who only gives
 // an object the content of the active revision again, as helm rollback does, writes nothing.
 //
 //guard:i6

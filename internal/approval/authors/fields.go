@@ -198,7 +198,9 @@ func configFields(r *revision.Revision, config v1alpha2.ConfigSnapshot) map[stri
 // change, so that can be a removed object whose reference now has the new name.
 //
 //guard:i6
-func predecessorOf(config v1alpha2.ConfigSnapshot, before, after []v1alpha2.ConfigSnapshot, references []jsondiff.Difference) v1alpha2.ConfigSnapshot {
+func predecessorOf(
+	config v1alpha2.ConfigSnapshot, before, after []v1alpha2.ConfigSnapshot, references []jsondiff.Difference,
+) v1alpha2.ConfigSnapshot {
 	if same, found := versionOf(config.Original(), before); found {
 		return same
 	}

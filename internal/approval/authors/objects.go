@@ -37,7 +37,7 @@ type ChangedObject struct {
 	v1alpha2.Source
 	// ActiveHash is empty if the active revision does not use the object.
 	ActiveHash string
-	// Absent is true if the object is optional, and somebody has deleted it.
+	// Absent is true if the object is optional, and was deleted.
 	Absent bool
 }
 

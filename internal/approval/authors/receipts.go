@@ -80,8 +80,8 @@ func (r Receipts) wasCreatedAgain(ref v1alpha2.ConfigRef) bool {
 	return active != nil && len(active.ObjectUIDs) > 0 && !slices.Contains(active.ObjectUIDs, r.UIDs[ref])
 }
 
-// rotatesWithoutAuthor reports whether the rotations of a Secret need no author. If people approved a Secret with fixed values, its
-// first rotation does need an author: somebody may have pointed the trusted program at that Secret.
+// rotatesWithoutAuthor reports whether the rotations of a Secret need no author. If a Secret was approved with fixed values, its
+// first rotation does need an author: a user may have pointed the trusted automation at that Secret.
 //
 //guard:i6
 func (r Receipts) rotatesWithoutAuthor(ref v1alpha2.ConfigRef) bool {

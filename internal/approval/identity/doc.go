@@ -5,11 +5,11 @@
 // configures both parts (docs/security/authentication.md), and the admission policies repeat them.
 //
 // A Rule says which usernames belong to people, because Kubernetes cannot tell. Every other user is
-// a program: it cannot vote, and its changes have an unknown author. By default:
+// automation: it cannot vote, and its changes have an unknown author. By default:
 //
 //	alice@example.com                             a person
-//	github:repo:acme/shop:ref:refs/heads/main     a program
-//	deploy@acme.iam.gserviceaccount.com           a program
+//	github:repo:acme/shop:ref:refs/heads/main     automation
+//	deploy@acme.iam.gserviceaccount.com           automation
 //
 // Logins say which requests prove a personal login. Without that proof, a user who may impersonate
 // others could vote in their name:

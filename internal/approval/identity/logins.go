@@ -15,7 +15,8 @@ import (
 )
 
 // Logins says which entries in the extra information of a user prove a personal login. It maps the key of an entry
-// to the prefix that its value has to begin with. One matching entry is enough. If Logins is empty, nobody can vote.
+// to the prefix that its value has to begin with. One matching entry is enough. If Logins is empty, no user can
+// vote.
 type Logins map[string]string
 
 // CredentialID is the key under which the API server identifies the credential of the user.
@@ -42,7 +43,7 @@ func ParseLogins(text string) (Logins, error) {
 		return nil, fmt.Errorf("--logins is not a JSON object such as %s: %w", DefaultLogins, err)
 	}
 	if len(logins) == 0 {
-		return nil, errors.New("--logins is empty, so nobody could vote; leave it out, or see docs/security/authentication.md")
+		return nil, errors.New("--logins is empty, so no user could vote; leave it out, or see docs/security/authentication.md")
 	}
 	for key, prefix := range logins {
 		if key == "" || !safeLogin.MatchString(key) || !safeLogin.MatchString(prefix) {
@@ -70,7 +71,7 @@ func (l Logins) ProvePersonalLogin(extra map[string]authenticationv1.ExtraValue)
 	return l.TrustImpersonation() && len(extra[CredentialID]) == 0
 }
 
-// TrustImpersonation reports whether everybody who may impersonate users can vote in their name.
+// TrustImpersonation reports whether anyone who may impersonate users can vote in their name.
 func (l Logins) TrustImpersonation() bool {
 	_, trusted := l[Impersonation]
 	return trusted

@@ -51,7 +51,7 @@ func TestProve(t *testing.T) {
 
 func TestParseLogins(t *testing.T) {
 	for text, says := range map[string]string{
-		"": "is not a JSON object", "{}": "nobody could vote", "null": "nobody could vote",
+		"": "is not a JSON object", "{}": "no user could vote", "null": "no user could vote",
 		`{"":"x"}`: "has the entry", `{"a'b":""}`: "has the entry", `{"a":"\"+user"}`: "has the entry", "[]": "is not a JSON object",
 	} {
 		if p, err := ParseLogins(text); err == nil || !strings.Contains(err.Error(), says) {

@@ -13,25 +13,25 @@ import (
 // colon, because the name of a pipeline can end with a branch that looks like an address.
 const DefaultPeople = `([^:/@]+:)?[^:/@]+@[^:/@]+`
 
-// Rule says which users are people. The zero value is for readers who cannot know the rule of the
-// cluster: it excludes only the users who are programs everywhere.
+// Rule says which users are people. The zero value is for readers who cannot know the rule of the cluster: it
+// excludes only the users that are automation in every cluster.
 type Rule struct {
-	// People and Programs are the patterns of the flags --people and --programs.
+	// `People` and `Programs` are the patterns of the flags --people and --automation.
 	People, Programs string
-	// people and programs are the compiled patterns. They are nil in the zero value.
+	// `people` and `automation` are the compiled patterns. They are nil in the zero value.
 	people, programs *regexp.Regexp
 }
 
 // safePattern are the patterns that mean the same in YAML, in CEL and in the arguments of a container.
 var safePattern = regexp.MustCompile(`^[!-#%&(-~]{0,1000}$`)
 
-// ParseRule reads the flags --people and --programs. Each is a regular expression for the whole username.
+// ParseRule reads the flags --people and --automation. Each is a regular expression for the whole username.
 func ParseRule(people, programs string) (r Rule, err error) {
 	r = Rule{People: people, Programs: programs}
 	if r.people, err = compileFlag("people", people); err != nil {
 		return Rule{}, err
 	}
-	if r.programs, err = compileFlag("programs", programs); err != nil {
+	if r.programs, err = compileFlag("automation", programs); err != nil {
 		return Rule{}, err
 	}
 	return r, nil
@@ -60,7 +60,7 @@ func (r Rule) IsPerson(user string) bool {
 	return r.people.MatchString(user) && !r.programs.MatchString(user)
 }
 
-// NamesProgram reports whether the flag --programs matches a user.
+// NamesProgram reports whether the flag --automation matches a user.
 func (r Rule) NamesProgram(user string) bool {
 	return r.programs != nil && r.programs.MatchString(user)
 }
@@ -72,11 +72,11 @@ func OfKubernetes(user string) bool { return strings.HasPrefix(user, "system:") 
 
 // Variables returns the expressions of the admission policies' variables, by name.
 func (r Rule) Variables() map[string]string {
-	return map[string]string{"people": "r'" + r.People + "'", "programs": "r'" + r.Programs + "'"}
+	return map[string]string{"people": "r'" + r.People + "'", "automation": "r'" + r.Programs + "'"}
 }
 
 // FromVariables is the reverse of Variables.
 func FromVariables(expressions map[string]string) (Rule, error) {
 	pattern := func(name string) string { return strings.TrimSuffix(strings.TrimPrefix(expressions[name], "r'"), "'") }
-	return ParseRule(pattern("people"), pattern("programs"))
+	return ParseRule(pattern("people"), pattern("automation"))
 }

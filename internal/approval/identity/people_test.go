@@ -37,7 +37,7 @@ func TestParseRule(t *testing.T) {
 		if _, err := ParseRule(pattern, ""); err == nil || !strings.Contains(err.Error(), "--people") {
 			t.Errorf("people %.20q: got %v", pattern, err)
 		}
-		if _, err := ParseRule(DefaultPeople, pattern); err == nil || !strings.Contains(err.Error(), "--programs") {
+		if _, err := ParseRule(DefaultPeople, pattern); err == nil || !strings.Contains(err.Error(), "--automation") {
 			t.Errorf("programs %.20q: got %v", pattern, err)
 		}
 	}

@@ -50,7 +50,7 @@ func ImageSubject(image string) Subject {
 	return s
 }
 
-// repositorySpellings returns the names of one repository, so that a policy applies however somebody writes the image. A container
+// repositorySpellings returns the names of one repository, so that a policy applies to every spelling of the image. A container
 // runtime adds the default registry, and ignores the default port.
 //
 //guard:i6

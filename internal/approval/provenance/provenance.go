@@ -1,7 +1,7 @@
 // Copyright The Countersign Authors.
 // SPDX-License-Identifier: Apache-2.0
 
-// Package provenance finds out which commits are new in a candidate, and who wrote them. A pipeline does not
+// Package provenance determines which commits are new in a candidate, and who wrote them. A pipeline does not
 // know which revision is active, so its attestation lists the latest changes. Trace keeps those that are newer
 // than the commit of the active revision:
 //
@@ -41,7 +41,7 @@ type Attestations struct {
 // Found is a verified attestation.
 type Found struct {
 	ConfigMap string
-	// Statement is shared with other decisions. Nobody may change it.
+	// Statement is shared with other decisions. Callers must not modify it.
 	Statement *attestation.Statement
 	// Keys are the public keys of the policies that have signed it, and Signatures has the signature of each.
 	Keys, Signatures []string

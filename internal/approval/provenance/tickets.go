@@ -71,8 +71,8 @@ func ticketFilter(policies []approval.Policy) func(v1alpha2.Ticket) bool {
 	}
 }
 
-// If an attestation does not list the active commit, it can have old changes that nobody can fix. changesThatNeedTickets then
-// returns only its latest change.
+// If an attestation does not list the active commit, it can have old changes that can no longer be fixed.
+// changesThatNeedTickets then returns only its latest change.
 func changesThatNeedTickets(p v1alpha2.Provenance) []v1alpha2.Change {
 	if p.Uncut {
 		return p.Changes[:1]

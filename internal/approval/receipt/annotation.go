@@ -35,14 +35,14 @@ func Format(user, summary, envelope string) string {
 func Parse(s string) (Annotation, error) {
 	fields := strings.Split(s, " ")
 	if len(fields) != 4 || fields[0] != version {
-		return Annotation{}, fmt.Errorf("the receipt does not have the form %q", version+" <user> <vote> <envelope>")
+		return Annotation{}, fmt.Errorf("the signature does not have the form %q", version+" <user> <vote> <envelope>")
 	}
 	a := Annotation{User: fields[1], Summary: fields[2], Envelope: fields[3]}
 	if !IsSafeUser(a.User) {
-		return Annotation{}, errors.New("the receipt has no valid user")
+		return Annotation{}, errors.New("the signature has no valid user")
 	}
 	if a.Summary == "" || a.Envelope == "" {
-		return Annotation{}, errors.New("the receipt is incomplete")
+		return Annotation{}, errors.New("the signature is incomplete")
 	}
 	return a, nil
 }
@@ -104,7 +104,7 @@ func FormatAuthorsReceipt(envelope string) string { return version + " " + envel
 func ParseAuthorsReceipt(s string) (string, error) {
 	envelope, ok := strings.CutPrefix(s, version+" ")
 	if !ok || envelope == "" {
-		return "", errors.New("the list of authors has no receipt, so the webhook did not write it")
+		return "", errors.New("the list of authors has no signature, so the webhook did not write it")
 	}
 	return envelope, nil
 }

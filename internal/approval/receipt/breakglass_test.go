@@ -50,9 +50,9 @@ func TestTheReceiptOfAReviewCoversItsVerdictAndComment(t *testing.T) {
 	signed.Decision, signed.Reason = "unjustified", "it could wait; really"
 	for value, want := range map[string]string{
 		";unjustified;it could wait; really": "",
-		"":                                   "the receipt says unjustified",
-		";justified;it could wait; really":   "the receipt says unjustified",
-		";unjustified":                       "the receipt is for another reason",
+		"":                                   "the signature says unjustified",
+		";justified;it could wait; really":   "the signature says unjustified",
+		";unjustified":                       "the signature is for another reason",
 	} {
 		rel := withBreakGlass(t)
 		rel.Annotations[v1alpha2.ReviewPrefix+"erin"] = use + value
@@ -133,7 +133,7 @@ func TestBreakGlassAndReviewsNeedAValidReceipt(t *testing.T) {
 		// breakGlassOnly is true if the review is not affected.
 		breakGlassOnly bool
 	}{
-		"NoReceipt": {change: none, why: "has no receipt"},
+		"NoReceipt": {change: none, why: "has no signature"},
 		"NotSigned": {change: func(rel *v1alpha2.Release) {
 			text("erin@example.com", digestA, use)(rel)
 			set(v1alpha2.BreakGlassReceiptPrefix, "v1 erin@example.com "+digestA+" x")(rel)
@@ -148,7 +148,7 @@ func TestBreakGlassAndReviewsNeedAValidReceipt(t *testing.T) {
 		"OtherNamespace": {change: both(func(c *Statement) { c.Namespace = "bank" }), why: "in namespace bank"},
 		"OtherName":      {change: both(func(c *Statement) { c.Name = "bank" }), why: "written for bank"},
 		"OtherUID":       {change: both(func(c *Statement) { c.UID = "u0" }), why: "an earlier Release"},
-		"OtherSlot":      {change: both(func(c *Statement) { c.Slot = "x" }), why: "for slot x"},
+		"OtherSlot":      {change: both(func(c *Statement) { c.Slot = "x" }), why: "for annotation key x"},
 		"OtherDigest":    {change: both(func(c *Statement) { c.Digest = digestB }), why: "for another digest"},
 		"OtherUse":       {change: both(func(c *Statement) { c.Use = "other" }), why: "for another use"},
 		"OtherUser":      {change: both(func(c *Statement) { c.User = "bob" }), why: "different users"},

@@ -67,7 +67,7 @@ func (s *Signer) AddConfigAuthors(ctx context.Context, annotation, user string, 
 // The result is A without an author, B by alice, and C by bob. If alice's entry is not valid, the result is B without
 // an author, and C by bob.
 //
-// Everybody who can connect to the webhook can get a signed entry. So the admission policy
+// Anyone who can connect to the webhook can get a signed entry. So the admission policy
 // config-stays-as-approved lets people add only entries with their own name, and that user has to be an author.
 //
 //guard:i6

@@ -111,7 +111,7 @@ func (s KeySet) Rotated(newKey Key, until time.Time) KeySet {
 	return next
 }
 
-// ParseKeySet reads the output of Format and refuses all other formats.
+// ParseKeySet reads the output of Format and rejects all other formats.
 //
 //guard:i6
 func ParseKeySet(text string) (KeySet, error) {

@@ -82,14 +82,14 @@ func (k Kind) SlotOf(rel *v1alpha2.Release, user string) (slot string, owns bool
 // verifyStatement compares the statement that an annotation claims with the receipt in the same slot. It returns the
 // signed statement if both match. Otherwise it returns the claimed statement and an error.
 //
-// For example, alice approves sha256:1b2c in her slot. If somebody then changes her annotation to sha256:9f00, the
-// signature is still valid, but the error is "the receipt is for another digest".
+// For example, alice approves sha256:1b2c in her slot. If a user then changes her annotation to sha256:9f00, the
+// signature is still valid, but the error is "the signature is for another digest".
 //
 //guard:i6
 func verifyStatement(rel *v1alpha2.Release, kind Kind, cluster string, claimed Statement, v *Verifier) (Statement, error) {
 	text, ok := rel.Annotations[kind.ReceiptPrefix+claimed.Slot]
 	if !ok {
-		return claimed, fmt.Errorf("the %s has no receipt, so the webhook did not sign it", kind.Noun)
+		return claimed, fmt.Errorf("the %s has no signature, so the webhook did not sign it", kind.Noun)
 	}
 	annotation, err := Parse(text)
 	if err != nil {
@@ -97,30 +97,30 @@ func verifyStatement(rel *v1alpha2.Release, kind Kind, cluster string, claimed S
 	}
 	signed, err := v.Verify(kind, annotation.Envelope)
 	if err != nil {
-		return claimed, fmt.Errorf("the receipt is not valid: %w", err)
+		return claimed, fmt.Errorf("the signature is not valid: %w", err)
 	}
 
 	thisRelease := releaseID{cluster, rel.Namespace, rel.Name, string(rel.UID)}
 	signedRelease := releaseID{signed.Cluster, signed.Namespace, signed.Name, signed.UID}
 	switch {
 	case thisRelease != signedRelease:
-		return claimed, fmt.Errorf("the receipt is for another Release: %s", thisRelease.describeDifference(signedRelease))
+		return claimed, fmt.Errorf("the signature is for another Release: %s", thisRelease.describeDifference(signedRelease))
 	case signed.Slot != claimed.Slot:
-		return claimed, fmt.Errorf("the receipt is for slot %s", signed.Slot)
+		return claimed, fmt.Errorf("the signature is for annotation key %s", signed.Slot)
 	case signed.Decision != claimed.Decision:
-		return claimed, fmt.Errorf("the receipt says %s", cmp.Or(signed.Decision, string(signed.Verdict())))
+		return claimed, fmt.Errorf("the signature says %s", cmp.Or(signed.Decision, string(signed.Verdict())))
 	case signed.Use != claimed.Use:
-		return claimed, errors.New("the receipt is for another use of break-glass")
+		return claimed, errors.New("the signature is for another use of break-glass")
 	case signed.Digest != claimed.Digest || annotation.Summary != claimed.Summary():
-		return claimed, errors.New("the receipt is for another digest")
+		return claimed, errors.New("the signature is for another digest")
 	case signed.Ticket != claimed.Ticket:
-		return claimed, errors.New("the receipt is for another ticket")
+		return claimed, errors.New("the signature is for another ticket")
 	case signed.Reason != claimed.Reason:
-		return claimed, errors.New("the receipt is for another reason")
+		return claimed, errors.New("the signature is for another reason")
 	case signed.User != annotation.User:
 		return claimed, errors.New("the receipt and its envelope name different users")
 	case signed.DryRun:
-		return claimed, errors.New("the receipt is from a dry run")
+		return claimed, errors.New("the signature is from a dry run")
 	}
 	return signed, nil
 }
@@ -129,7 +129,7 @@ func verifyStatement(rel *v1alpha2.Release, kind Kind, cluster string, claimed S
 func Votes(rel *v1alpha2.Release, cluster string, v *Verifier) (votes []approval.Vote) {
 	for _, c := range Read(rel, Vote, cluster, v) {
 		if c.Err != nil && !errors.As(c.Err, new(approval.Explanation)) {
-			// The webhook signs only changes, so the voter has to remove the annotation first.
+			// The webhook signs only changes, so the user has to remove the annotation first.
 			withdraw := wording.AnnotateCommand(rel, Vote.Prefix+c.Slot+"-")
 			c.Err = approval.Explanation{Reason: c.Err.Error(), Advice: "to vote again, first withdraw the vote", Command: withdraw}
 		}
@@ -240,7 +240,7 @@ func verifyAuthors(rel *v1alpha2.Release, revision, cluster string, v *Verifier)
 	}
 	signed, err = v.Authors(envelope)
 	if err != nil {
-		return signed, fmt.Errorf("the receipt of the authors is not valid: %w", err)
+		return signed, fmt.Errorf("the authors' signature is not valid: %w", err)
 	}
 
 	thisRelease := releaseID{cluster, rel.Namespace, rel.Name, string(rel.UID)}
@@ -250,13 +250,13 @@ func verifyAuthors(rel *v1alpha2.Release, revision, cluster string, v *Verifier)
 	}
 	switch {
 	case thisRelease != signedRelease:
-		return signed, fmt.Errorf("the receipt of the authors is for another Release: %s", thisRelease.describeDifference(signedRelease))
+		return signed, fmt.Errorf("the authors' signature is for another Release: %s", thisRelease.describeDifference(signedRelease))
 	case !slices.Equal(signed.Authors, names):
-		return signed, fmt.Errorf("the list of authors does not match its receipt")
+		return signed, fmt.Errorf("the list of authors does not match its signature")
 	case signed.Revision != revision:
-		return signed, fmt.Errorf("the receipt of the authors is for another spec")
+		return signed, fmt.Errorf("the authors' signature is for another spec")
 	case signed.DryRun:
-		return signed, fmt.Errorf("the receipt of the authors is from a dry run")
+		return signed, fmt.Errorf("the authors' signature is from a dry run")
 	}
 	return signed, nil
 }

@@ -1,21 +1,21 @@
 // Copyright The Countersign Authors.
 // SPDX-License-Identifier: Apache-2.0
 
-// Package receipt signs and verifies receipts. A vote is an annotation, so anybody who can write the Release
-// could vote in the name of others. The webhook therefore adds a receipt, which proves that the API server
-// authenticated a user, and what this user did:
+// Package receipt creates and verifies the signatures of approvals and other requests. A vote is an
+// annotation, so anyone who can write the Release could vote in the name of others. The webhook therefore
+// adds a signed receipt, which proves that the API server authenticated a user, and what this user did:
 //
 //	approvals.countersign.dev/alice: sha256:1b2c...
 //	receipts.approvals.countersign.dev/alice: v1 alice@example.com sha256:1b2c... <envelope>
 //
-// A receipt names the Release and the digest. So it is not valid if somebody copies it to another Release, or
+// A receipt names the Release and the digest. So it is not valid if a user copies it to another Release, or
 // changes the vote.
 //
 // The webhook signs a receipt for each Statement: a vote, a break-glass request, or the review of a break-glass.
 // It also signs who changed a Release, and the objects that the Release uses.
 //
 // The envelope uses the format DSSE with an Ed25519 signature and a JSON payload. A KeySet has the public keys.
-// The package accepts only the encoding that the webhook writes, so two programs cannot read one receipt
+// The package accepts only the encoding that the webhook writes, so two parsers cannot read one receipt
 // differently.
 package receipt
 

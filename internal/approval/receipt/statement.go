@@ -74,11 +74,11 @@ type Kind struct {
 	// Subjects returns the digests or IDs on which such a statement can still have an effect.
 	Subjects func(*v1alpha2.ReleaseStatus) []string
 
-	// SignsWithdrawal leaves a receipt after a withdrawal. The slot then keeps its owner, and
-	// nobody can restore the earlier receipt.
+	// SignsWithdrawal leaves a receipt after a withdrawal. The annotation key then keeps its owner, and the
+	// earlier signature cannot be restored.
 	SignsWithdrawal bool
-	// ExcessVoidsAll makes all statements invalid if there are more than MaxSlots. Otherwise
-	// somebody could hide a rejection behind many votes without an effect.
+	// ExcessVoidsAll makes all statements invalid if there are more than MaxSlots. Otherwise a user could hide a
+	// rejection behind many votes without an effect.
 	ExcessVoidsAll bool
 	// SlotPerSubject gives a person one slot for each digest or ID, because several promotions can wait
 	// for a review. Otherwise a person has only one slot.

@@ -32,7 +32,7 @@ type Keys struct {
 // Verifier verifies receipts. Its keys can be replaced at any time.
 type Verifier struct{ keys atomic.Pointer[Keys] }
 
-// NewVerifier returns a Verifier that trusts these keys. Without keys, it refuses all receipts.
+// NewVerifier returns a Verifier that trusts these keys. Without keys, it rejects all receipts.
 func NewVerifier(keys ...ed25519.PublicKey) *Verifier {
 	v := &Verifier{}
 	v.Use(Keys{Trusted: keys})
@@ -91,8 +91,8 @@ func (v *Verifier) Authors(envelope string) (Authors, error) {
 // canonicalPayload is the content of a receipt that has only one valid encoding.
 type canonicalPayload[T any] interface{ canonicalForm() T }
 
-// openCanonical verifies and decodes an envelope. It refuses a payload that the signer would encode
-// in another way, for example because of duplicate fields or another time zone.
+// openCanonical verifies and decodes an envelope. It rejects a payload that the signer would encode in
+// another way, for example because of duplicate fields or another time zone.
 //
 //guard:i6
 func openCanonical[T canonicalPayload[T]](keys []ed25519.PublicKey, payloadType, envelope string) (content T, err error) {
@@ -150,7 +150,7 @@ func openEnvelope(keys []ed25519.PublicKey, payloadType, envelope string) ([]byt
 	return payload, nil
 }
 
-// decodeStrictly refuses unknown fields and extra data.
+// decodeStrictly rejects unknown fields and extra data.
 //
 //guard:i6
 func decodeStrictly(raw []byte, into any) error {

@@ -35,7 +35,7 @@ func Parse(line []byte) (*Record, error) {
 		return nil, fmt.Errorf("it is not a record: %w", err)
 	}
 	if r.Version != Version {
-		return nil, fmt.Errorf("it has version %d, and this program reads version %d", r.Version, Version)
+		return nil, fmt.Errorf("it has version %d, and this binary reads version %d", r.Version, Version)
 	}
 	if r.Control != nil && r.Control.Policy != nil {
 		if err := readRenamedFields(line, r.Control.Policy); err != nil {
@@ -74,7 +74,7 @@ func PolicyHash(spec *v1alpha2.ApprovalPolicySpec) string {
 
 // PolicyVersion identifies one write of the spec of a policy. It begins with the PolicyHash, and is empty before the policy exists.
 //
-// Somebody can restore an earlier spec while the webhook is down. The hash alone would then match the old receipt, and
+// A user can restore an earlier spec while the webhook is down. The hash alone would then match the old receipt, and
 // name the first author of that spec again. So the version also has the UID and the generation.
 func PolicyVersion(p *v1alpha2.ApprovalPolicy) string {
 	switch p.Generation {

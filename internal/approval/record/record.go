@@ -63,8 +63,8 @@ type Record struct {
 	BreakGlassID string `json:"breakGlassID,omitempty"`
 	// By has the accounts that caused an event for which no evidence or review names people.
 	By []string `json:"by,omitempty"`
-	// UnknownPerson is true if one of these accounts is a program, or if nobody saw a write. If the operator acted by itself,
-	// By and UnknownPerson are unset.
+	// UnknownPerson is true if one of these accounts is automation, or if a write was not observed. If the operator acted
+	// automatically, By and UnknownPerson are unset.
 	UnknownPerson bool `json:"unknownPerson,omitempty"`
 
 	Switch    *Switch    `json:"switch,omitempty"`
@@ -75,7 +75,7 @@ type Record struct {
 	Inventory *Inventory `json:"inventory,omitempty"`
 }
 
-// AttributeTo says who caused the event. An empty name, or no name at all, stands for a write that nobody saw.
+// AttributeTo says who caused the event. An empty name, or no name at all, stands for an unobserved write.
 //
 //guard:i22
 func (r *Record) AttributeTo(people identity.Rule, users ...string) {
@@ -131,7 +131,7 @@ type Evidence struct {
 	TestTime time.Time `json:"testTime,omitzero"`
 	// Policies are the names of the ApprovalPolicies that applied.
 	Policies []string `json:"policies,omitempty"`
-	// Required is the number of seats that these policies required.
+	// Required is the number of approvals that these policies required.
 	Required int `json:"required"`
 	// PolicyContents are these policies as they were at the switch, except for their people. The digest does not cover them.
 	PolicyContents []approval.Policy `json:"policyContents,omitempty"`
@@ -141,7 +141,7 @@ type Evidence struct {
 	Authors []string `json:"authors,omitempty"`
 	// UnknownAuthor completes "It is unknown who changed", or is empty.
 	UnknownAuthor string `json:"unknownAuthor,omitempty"`
-	// Seats are the approvals that counted.
+	// `Seats` are the approvals that counted.
 	Seats []Seat `json:"seats,omitempty"`
 	// OtherVotes are the remaining valid votes: rejections without a veto, and approvals that did not count. Records from before
 	// version 0.4.0 lack the field, and later ones have at least an empty list.
@@ -155,7 +155,7 @@ type Evidence struct {
 	Attestations []json.RawMessage `json:"attestations,omitempty"`
 	// Commits has the latest commit of each subject. The changes of the next revision begin at these commits.
 	Commits map[string]string `json:"commits,omitempty"`
-	// Reviewed are the rules that code reviews met, as POLICY/RULE. Without Seats, the revision was a standard change.
+	// Reviewed are the rules that code reviews met, as POLICY/RULE. Without `Seats`, the revision was a standard change.
 	Reviewed []string `json:"reviewed,omitempty"`
 	// Tested is true if the Pods of the revision had become ready and passed their checks.
 	Tested bool     `json:"tested,omitempty"`
@@ -200,7 +200,7 @@ type ChangedLine struct {
 	After    string `json:"after,omitempty"`
 }
 
-// Seat is an approval that counted.
+// `Seat` is an approval that counted.
 type Seat struct {
 	// Rule is POLICY/RULE.
 	Rule string    `json:"rule"`
@@ -219,12 +219,12 @@ type Vote struct {
 	// Rules are the rules for which the person was eligible, as POLICY/RULE.
 	Rules []string  `json:"rules"`
 	Time  time.Time `json:"time"`
-	// Comment and Receipt are as in a Seat.
+	// Comment and Receipt are as in a `Seat`.
 	Comment string `json:"comment,omitempty"`
 	Receipt string `json:"receipt"`
 }
 
-// Votes returns the votes of a record that are not seats.
+// Votes returns the votes of a record that are not counted approvals.
 func (r *Record) Votes() []Vote {
 	switch {
 	case r.Switch != nil && r.Switch.Evidence != nil:
@@ -290,8 +290,9 @@ type Deletion struct {
 	Unprotected bool `json:"unprotected,omitempty"`
 }
 
-// Details describe a veto, an abandoned candidate, a rotation, or a new or lost Service. These events take effect at once, and the
-// operator stores their record afterward. If the event happens again with the same ID, this record also stands for the repetition.
+// Details describe a veto, an abandoned candidate, a rotation, or a new or lost Service. These events take effect immediately, and
+// the operator stores their record afterward. If the event happens again with the same ID, this record also stands for the
+// repetition.
 type Details struct {
 	// Time is when the operator saw it first.
 	Time time.Time `json:"time"`
@@ -308,7 +309,7 @@ type Details struct {
 	Overflow bool `json:"overflow,omitempty"`
 }
 
-// Candidate is a revision that was replaced, withdrawn or deleted without a promotion, after somebody had voted on it.
+// Candidate is a revision that was replaced, withdrawn or deleted without a promotion, after it had received a vote.
 type Candidate struct {
 	RevisionNumber int64  `json:"revisionNumber"`
 	Version        string `json:"version,omitempty"`

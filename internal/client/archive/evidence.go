@@ -81,13 +81,13 @@ func (rc *recordChecker) checkReview(review *record.Review) error {
 		return err
 	}
 	if signed.Verdict() != cmp.Or(review.Verdict, v1alpha2.VerdictJustified) || signed.Reason != review.Comment {
-		return errors.New("the receipt of the review has another verdict or comment")
+		return errors.New("the review's signature has another verdict or comment")
 	}
 	return nil
 }
 
-// checkVotes verifies the votes that are not seats. They have no deadline, because the operator also records a vote from a clock
-// that is ahead.
+// checkVotes verifies the votes that are not counted approvals. They have no deadline, because the operator also records a vote
+// from a clock that is ahead.
 func (rc *recordChecker) checkVotes() error {
 	for _, vote := range rc.Votes() {
 		signed, err := rc.checkReceipt(receipt.Vote, vote.Receipt, vote.User, vote.Time, vote.Time)
@@ -95,7 +95,7 @@ func (rc *recordChecker) checkVotes() error {
 			return err
 		}
 		if signed.Decision != string(vote.Decision) {
-			return fmt.Errorf("the receipt for the vote of %s says %s", vote.User, signed.Decision)
+			return fmt.Errorf("the signature for the vote of %s says %s", vote.User, signed.Decision)
 		}
 	}
 	return nil
@@ -155,7 +155,7 @@ func (rc *recordChecker) checkEvidence(s *record.Switch) error {
 
 	statements, err := rc.verifyAttestations(e)
 	if err == nil && len(e.Reviewed) > 0 {
-		// checkReviews counts the reviewers and the voters together. After that, the listed votes only have to be valid.
+		// checkReviews counts the reviewers and the approvers together. After that, the listed votes only have to be valid.
 		err = rc.checkReviews(s, statements, accounts, required)
 		required = len(e.Seats)
 	}
@@ -214,7 +214,7 @@ func (rc *recordChecker) checkBreakGlass(s *record.Switch, accounts accountLinks
 		case err != nil:
 			return err
 		case signed.Ticket != request.Ticket || signed.Reason != request.Reason:
-			return errors.New("the receipt of the break-glass request has another ticket or reason")
+			return errors.New("the signature of the break-glass request has another ticket or reason")
 		case authors[accounts.personOf(request.User)]:
 			return fmt.Errorf("%s used break-glass, and is an author", request.User)
 		}
@@ -228,7 +228,7 @@ func (rc *recordChecker) checkBreakGlass(s *record.Switch, accounts accountLinks
 		id = approval.PairID(id, receipt.BreakGlassID(second.Receipt))
 	}
 	if rc.BreakGlassID != id {
-		return errors.New("the receipt of the break-glass request has another ID")
+		return errors.New("the signature of the break-glass request has another ID")
 	}
 	return nil
 }
@@ -255,7 +255,7 @@ func (rc *recordChecker) checkReceipt(kind receipt.Kind, text, user string, at, 
 		err = fmt.Errorf("it was signed after the event, on %s", formatTime(signed.At))
 	}
 	if err != nil {
-		return signed, fmt.Errorf("the receipt for the %s of %s is not valid: %w", kind.Noun, user, err)
+		return signed, fmt.Errorf("the signature for the %s of %s is not valid: %w", kind.Noun, user, err)
 	}
 	return signed, nil
 }

@@ -124,7 +124,7 @@ func ExportCluster(ctx context.Context, c client.Reader, dir string) (int64, err
 	return w.added, w.savePending()
 }
 
-const otherChainAdvice = "The archive is from another cluster, or somebody replaced the chain. Keep it, and export into a new directory"
+const otherChainAdvice = "The archive is from another cluster, or the chain was replaced. Keep it, and export into a new directory"
 
 // addRecord adds an AuditRecord to the pending lines, unless the archive already has it. It returns the number of the record.
 func (w *writer) addRecord(object *v1alpha2.AuditRecord) (int64, error) {

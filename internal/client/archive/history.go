@@ -79,13 +79,13 @@ func shortDigest(digest string) string {
 	return view.Style{}.Digest(digest)
 }
 
-// checkKeys refuses keys that the chain has not announced. Otherwise a forged receipt could bring its own key.
+// checkKeys rejects keys that the chain has not announced. Otherwise a forged receipt could bring its own key.
 func (h *history) checkKeys(r *record.Record, signers []string) error {
 	for _, key := range signers {
 		switch {
 		case h.announced[key]:
 		case h.result.First == 1 || h.hasKeys:
-			return errors.New("no earlier record announces the key of its receipt")
+			return errors.New("no earlier record announces the key of its signature")
 		case h.unannounced[key] == 0:
 			h.unannounced[key] = r.Number
 		}
@@ -218,8 +218,7 @@ func (h *history) followInventory(r *record.Record, active record.Active) error 
 // noteOpenQuestions adds a note for each of the questions that only a longer archive can answer.
 func (h *history) noteOpenQuestions() {
 	for _, number := range slices.Sorted(maps.Values(h.unannounced)) {
-		h.result.addNote("Record %d has a receipt whose key no record of this archive announces. "+
-			"Ask for the earlier records.", number)
+		h.result.addNote("Record %d has a signature whose key no record of this archive announces. Ask for the earlier records.", number)
 	}
 	for _, uid := range slices.Sorted(maps.Keys(h.releases)) {
 		if rel := h.releases[uid]; rel.mismatch != nil {

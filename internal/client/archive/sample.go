@@ -111,7 +111,7 @@ func NewSample(ctx context.Context, dir fs.FS, trust Trust, selector Selector) (
 func diffRevisions(sw *record.Switch, from, to *revision.Revision) (lines []string) {
 	switch {
 	case to == nil:
-		return []string{"The archive has no revision " + shortDigest(sw.To) + " that this program can read."}
+		return []string{"The archive has no revision " + shortDigest(sw.To) + " that this plugin can read."}
 	case from == nil && sw.From != "":
 		lines = []string{"The archive lacks the earlier revision " + shortDigest(sw.From) + ", so everything appears as new."}
 	}

@@ -55,7 +55,7 @@ func (rc *recordChecker) statementsAbout(statements []*attestation.Statement, su
 }
 
 // checkReviews verifies a promotion for which code reviews met rules. The pipeline must have signed each change and each of
-// its reviewers. For each change, the reviewers and the voters together must be enough different people.
+// its reviewers. For each change, the reviewers and the approvers together must be enough different people.
 //
 // For example, the policies require 2 approvals, and ann voted. A commit that bob reviewed for a rule then has 2 approvals. A commit
 // that only ann reviewed has 1, so the record is not valid.
@@ -151,7 +151,7 @@ func countApprovers(e *record.Evidence, c v1alpha2.Change, teams map[string][]st
 }
 
 // followCommits verifies that the reviewed changes begin where the replaced revision ended. Otherwise, a record could leave
-// out a change without a review. It skips a record whose attestations the other checks refuse.
+// out a change without a review. It skips a record whose attestations the other checks reject.
 func (h *history) followCommits(r *record.Record) error {
 	e := r.Switch.Evidence
 	if len(e.Commits) > 0 {

@@ -1,12 +1,12 @@
 // Copyright The Countersign Authors.
 // SPDX-License-Identifier: Apache-2.0
 
-// Package archive implements kubectl countersign audit. An archive is a directory with a copy of the
-// AuditRecords of a cluster. An auditor verifies and reads it without a cluster, often a year after the export.
+// Package archive implements kubectl countersign audit. An archive is a directory with an export of a cluster's
+// audit trail. An auditor verifies and reads it without a cluster, often a year after the export.
 //
 // The package first verifies each record alone, and then checks that it continues the previous record. A missing
 // record between two others always counts as damage, also if the cluster had dropped that record. Otherwise,
-// anybody could remove an old record from an archive.
+// anyone could remove an old record from an archive.
 //
 // An archive that is valid today has to stay valid with later versions of the plugin. So the package has its own
 // rules for approvals, and does not use package approval, whose rules can change.
@@ -46,7 +46,7 @@ func (d Damage) Error() string {
 // makePrintable returns a text in one line, and reveals its hidden characters.
 func makePrintable(s string) string { return strings.ReplaceAll(wording.Reveal(s), "\n", `\n`) }
 
-// Verification is the result for an archive whose hashes are intact.
+// Verification is the result for an archive whose hashes are valid.
 type Verification struct {
 	Cluster string `json:"cluster"`
 	First   int64  `json:"first"`

@@ -164,7 +164,7 @@ func TestATrueArchiveIsValidAndSaysWhatItCannotShow(t *testing.T) {
 		"overlapping files":                  {filed(lines, 1, 7, 2, 3, 5, 12, 12, 12), head, []string{"Verified 12 records (1 to 12), anchored at record 12."}},
 		"an earlier head":                    {filed(lines), record.Hash([]byte(strings.TrimSpace(lines[9]))), []string{"Records 10 to 12 come after the head", "anchored at record 9."}},
 		"a later beginning":                  {filed(dropped, 4, 13), "", []string{"begins at record 4", "dropped its records up to 3", "Verified 10 records"}},
-		"keys before the beginning":          {filed(lines, 4, 10), "", []string{"begins at record 4", "Record 4 has a receipt whose key", "Verified 7 records"}},
+		"keys before the beginning":          {filed(lines, 4, 10), "", []string{"begins at record 4", "Record 4 has a signature whose key", "Verified 7 records"}},
 		"a promotion after its cancellation": {reordered(keysAt, firstAt, canceledAt, emergencyAt, interruptedAt, inventoryAt), "", []string{"Verified 6 records"}},
 		"a late repetition":                  {reordered(keysAt, firstAt, secondAt, rollbackAt, emergencyAt, secondAt, inventoryAt), "", []string{"Verified 7 records"}},
 		"an inventory before its switch":     {reordered(keysAt, firstAt, inventoryAt, emergencyAt), "", []string{"Verified 4 records"}},

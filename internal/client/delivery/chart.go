@@ -47,7 +47,7 @@ func (c *chart) add(label string, values ...*float64) {
 	}
 }
 
-// Unit is for the caption of a vertical chart, whose bars have no room for it.
+// Unit is for the caption of a vertical chart, whose bars have no space for it.
 func (c chart) Unit() string {
 	switch unit, _ := unitFor(c.largest); {
 	case c.isHorizontal:

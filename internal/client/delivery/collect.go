@@ -1,8 +1,8 @@
 // Copyright The Countersign Authors.
 // SPDX-License-Identifier: Apache-2.0
 
-// Package delivery computes kubectl countersign audit report: how fast versions reach users, what each rule of a policy costs in
-// waiting, and what its people have stopped.
+// Package delivery computes kubectl countersign audit report: the DORA metrics, and the approval time and rejections of each
+// policy rule.
 //
 //	collector := delivery.NewCollector(filter)
 //	verified, err := filter.Verify(ctx, dir, trust, collector.Add)
@@ -11,7 +11,7 @@
 // The collector keeps a few numbers for each promotion, and no names of people. A figure that the records cannot give is nil, because a
 // zero could make people remove a rule that works.
 //
-// github.com/go-analyze/charts draws the charts. It writes SVG, so the HTML file needs no script and survives a mail program.
+// github.com/go-analyze/charts draws the charts. It writes SVG, so the HTML file needs no script and survives a mail client.
 package delivery
 
 import (

@@ -28,20 +28,20 @@ type Definition struct {
 // The first four are the software delivery metrics of DORA (dora.dev).
 var definitions = []Definition{
 	{"Releases", "DORA's deployment frequency. It counts new versions that reached users, also in an emergency. Rollbacks do not count."},
-	{"Lead time", "The median time from the apply until users got the version. DORA begins at the commit, so its figure is longer. " +
-		"If authors correct a version before its promotion, the time begins again."},
+	{"Lead time", "The median time from the apply until users got the version. DORA begins at the commit, so its metric is longer. If " +
+		"authors correct a version before its promotion, the time begins again."},
 	{"Failure rate", "The share of releases that were rolled back and not reinstated, or replaced in an emergency. " +
 		"DORA also counts failures that an ordinary release fixes, and the records cannot see those."},
 	{"Recovery time", "The median time from a promotion to its rollback, in the month of the promotion. " +
 		"DORA begins when users are affected, and also counts fixes. The records have neither time."},
-	{"No hand-off", "The share of releases that needed neither a vote nor break-glass, for example because code reviews were enough."},
+	{"No hand-off", "The share of releases that needed neither an approval nor break-glass, for example because code reviews were enough."},
 	{"Emergencies", "Releases by break-glass."},
-	{"Machines", "The start, the checks and the steps of a version. It includes any wait before people could decide, " +
+	{"Machines", "The start, the checks and the pre-promotion Jobs of a version. It includes any wait before approvers could decide, " +
 		"such as for the observation of the version before."},
-	{"People", "From the moment in which people could decide, to the last approval. Nights and weekends count."},
+	{"People", "The time from the start of the approval phase to the last approval. Nights and weekends count."},
 	{"Other waits", "The rest after the approval, such as a change window, a freeze or another system."},
-	{"Wait for a rule", "From the moment in which people could decide, to the last approval under this rule. " +
-		"Rules wait at the same time, so only the slowest one delays a release."},
+	{"Wait for a rule", "The time from the start of the approval phase to the last approval under this rule. Rules wait at the same " +
+		"time, so only the slowest one delays a release."},
 	{"Rejected", "Versions that a person of this rule rejected, with or without a veto. A person with several rules counts for each. " +
 		"The records do not show an approver who asks for a fix without voting, or who withdraws a rejection without a veto."},
 	{"Vetoes", "Versions that a person vetoed under this rule, also if they withdrew the veto. A person with several rules counts " +
@@ -185,7 +185,7 @@ func (r *Report) splitTable() table {
 
 func (r *Report) monthsTable() table {
 	t := table{
-		Title:  "DORA's four figures, hand-offs and emergencies",
+		Title:  "DORA metrics, hand-offs and emergencies",
 		Header: []string{"Month", "Days", "Releases", "Lead time", "Failure rate", "Recovery time", "No hand-off", "Emergencies"},
 		Charts: []chart{
 			{Title: "Releases"}, {Title: "Lead time", isDuration: true},

@@ -87,9 +87,9 @@ func (s *scope) listReleases(ctx context.Context, selector fields.Selector) iter
 type row struct {
 	view.Summary
 	Link string
-	// Seat is the rule for which the approval of the person is needed, or empty.
+	// `Seat` is the rule for which the user's approval is needed, or empty.
 	Seat string
-	// Approvable is true if the candidate needs that approval. A review of a break-glass also has a Seat.
+	// Approvable is true if the candidate needs that approval. A review of a break-glass also has a `Seat`.
 	Approvable bool
 }
 
@@ -183,8 +183,8 @@ func (v *visit) groupWaitingReleases(ctx context.Context, page *inboxPage) error
 	return nil
 }
 
-// readRightsOnce sets w.Person to the person with their rights for w.Release. Releases with the same namespace and the same
-// RBAC rules share the answer in known, so that a long list needs few requests.
+// readRightsOnce sets w.Person to the user and their permissions for w.Release. Releases with the same namespace and the
+// same RBAC rules share the answer in known, so that a long list needs few requests.
 func (v *visit) readRightsOnce(ctx context.Context, w *view.World, known map[string]*view.Person) error {
 	namespace := w.Release.Namespace
 	key := fmt.Sprint(namespace, approval.RulesByRBAC(w.Applicable()))

@@ -52,5 +52,5 @@ func (v *visit) serveLoginDetails(ctx context.Context) error {
 			}
 		}
 	}
-	return v.renderPage(http.StatusOK, "me", frame{Title: "Your login", Page: page})
+	return v.renderPage(http.StatusOK, "me", frame{Title: "Your identity", Page: page})
 }

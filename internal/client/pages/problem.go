@@ -38,7 +38,7 @@ var (
 	errNoPage = Problem{
 		Status: http.StatusNotFound,
 		Title:  "This page does not exist",
-		Advice: "Check the address, or start from the inbox.",
+		Advice: "Check the URL, or start from the inbox.",
 	}
 	errForm = Problem{
 		Status: http.StatusBadRequest,
@@ -48,12 +48,12 @@ var (
 	errTooLarge = Problem{
 		Status: http.StatusUnprocessableEntity,
 		Title:  "This page is too large",
-		Advice: "For a list, add ?namespace=NAME to the address. Otherwise, use kubectl countersign.",
+		Advice: "For a list, add ?namespace=NAME to the URL. Otherwise, use kubectl countersign.",
 	}
 )
 
 // ErrNoLogin sends the person to /login.
-var ErrNoLogin = Problem{Status: http.StatusUnauthorized, Title: "Your login has expired", Advice: "Sign in again to continue."}
+var ErrNoLogin = Problem{Status: http.StatusUnauthorized, Title: "Your session has expired", Advice: "Sign in again to continue."}
 
 // showProblem shows the page for an error.
 func (v *visit) showProblem(err error) {
@@ -86,11 +86,11 @@ func (v *visit) problemOf(err error) Problem {
 	case errors.Is(err, session.ErrNoWebhook):
 		return Problem{
 			Status: http.StatusServiceUnavailable,
-			Title:  "Nobody can vote at the moment",
-			Advice: "The webhook of Countersign does not answer. Ask the platform team, and try again later.",
+			Title:  "Approvals are unavailable",
+			Advice: "The Countersign webhook does not respond. Ask the platform team, and try again later.",
 		}
 	case errors.Is(err, session.ErrLogin):
-		p := Problem{Status: http.StatusUnauthorized, Title: "The cluster does not accept your login"}
+		p := Problem{Status: http.StatusUnauthorized, Title: "The cluster does not accept your credentials"}
 		if v.Host != nil {
 			p.Advice = v.Host.Advice(v.r)
 		} else {
@@ -115,7 +115,7 @@ func (v *visit) problemOf(err error) Problem {
 	default:
 		return Problem{
 			Status:  http.StatusBadGateway,
-			Title:   "The cluster does not answer",
+			Title:   "The cluster does not respond",
 			Advice:  "Try again in a minute. If that fails, send these details to the platform team.",
 			Details: err.Error(),
 		}

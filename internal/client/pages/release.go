@@ -49,7 +49,7 @@ type releasePage struct {
 	LatestSwitch int64
 	// Preview is where people can try the candidate, or nil.
 	Preview *url.URL
-	// Refusal says why the vote or request was not saved, or is empty.
+	// `Refusal` says why the vote or request was not saved, or is empty.
 	Refusal string
 	// Comment is the comment or reason that the person typed.
 	Comment string
@@ -84,7 +84,7 @@ func (v *visit) readAndShowRelease(ctx context.Context, refusal, comment string)
 	}
 	v.session.ReadPods(ctx, w)
 	v.session.ReadEvents(ctx, w)
-	// A page reads at most configBytes. The reviews come last, so that they cannot use up the room for the candidate.
+	// A page reads at most configBytes. The reviews come last, so that they cannot use up the space for the candidate.
 	for _, r := range view.YouOf(w).Reviews {
 		if err := v.session.ReadChanges(ctx, w, w.Before(r), r.Digest); err != nil {
 			return err
@@ -129,7 +129,7 @@ func (v *visit) showRelease(w *view.World, refusal, comment string) error {
 		page.Reviewed = append(page.Reviewed, changes)
 	}
 
-	// The page has less room than a terminal. It leaves out the checks and the votes of earlier revisions.
+	// The page has less space than a terminal. It leaves out the checks and the votes of earlier revisions.
 	page.Checks = slices.DeleteFunc(slices.Clone(page.Checks), func(c v1alpha2.CheckStatus) bool {
 		return c.Digest != rel.Status.NewestDigest()
 	})

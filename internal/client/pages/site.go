@@ -1,18 +1,18 @@
 // Copyright The Countersign Authors.
 // SPDX-License-Identifier: Apache-2.0
 
-// Package pages has the web pages on which people review and approve Releases. Two programs serve them: kubectl
-// countersign web, with the kubeconfig of one person, and countersign-web, with OpenID Connect.
+// Package pages implements the web UI, in which users review and approve Releases. Two binaries serve it:
+// kubectl countersign web, with one user's kubeconfig, and countersign-web, with OIDC.
 //
-// The pages have no rights of their own. Each read and each vote reaches the API server with the credentials of
-// the person, so the pages have no cache. They never impersonate a person, because an attacker who took over the
-// server could then vote as everybody.
+// The web UI has no permissions of its own. Each read and each vote reaches the API server with the user's
+// credentials, so the web UI has no cache. It never impersonates a user, because an attacker who took over the
+// server could then vote as any user.
 //
 // A page hides the button Approve from people who cannot approve, but that is only advice. The webhook decides
 // about each vote, and the page shows its answer.
 //
 // To keep a page up to date, static/live.js fetches the same page again. The script never replaces the changes
-// that a person is reviewing, so nobody approves something that they did not see.
+// that a user is reviewing, so an approval covers only what they saw.
 package pages
 
 import (
@@ -50,7 +50,7 @@ const (
 	pageBytes = 4 << 20
 )
 
-// Options are the settings that both programs have.
+// Options are the settings that both binaries share.
 type Options struct {
 	// Cluster is the name of the cluster in the header of each page.
 	Cluster string
@@ -64,7 +64,7 @@ type Options struct {
 	People identity.Rule
 }
 
-// Site serves the pages.
+// Site serves the web UI.
 type Site struct {
 	Options
 	// Base is the beginning of all paths. It does not end with a slash.
@@ -77,7 +77,7 @@ type Site struct {
 
 // Host is a server that many people share. They sign in at /login, and sign out at /logout.
 type Host interface {
-	// Limit calls page when the server has room for a request of this user.
+	// Limit calls page when the server has capacity for a request of this user.
 	Limit(ctx context.Context, user string, page func() error) error
 	// Advice says what the API server needs to accept the login of a request.
 	Advice(*http.Request) string
@@ -100,7 +100,7 @@ type visit struct {
 //go:embed static templates
 var files embed.FS
 
-// Routes lists the pages. A further path of two segments would hide a Release.
+// Routes lists the web UI's routes. A further path of two segments would hide a Release.
 func (s *Site) Routes() *http.ServeMux {
 	mux := http.NewServeMux()
 	routes := map[string]func(*visit, context.Context) error{
@@ -184,7 +184,7 @@ func (v *visit) serveSignedIn(ctx context.Context, page func(*visit, context.Con
 	return v.Host.Limit(ctx, v.person.User, serve)
 }
 
-// Protect refuses requests that another site has forged, and limits what a browser does with each answer.
+// Protect rejects cross-site request forgery (CSRF), and limits what a browser does with each response.
 func Protect(next http.Handler) http.Handler {
 	next = http.NewCrossOriginProtection().Handler(next)
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

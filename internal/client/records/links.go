@@ -187,7 +187,7 @@ func (l *Links) Canceled(uid string, epoch int64) bool {
 	return l.canceled[switchID{uid, epoch}]
 }
 
-// Anchor says that the last record so far, which has this number, is the head that the auditor trusts. Anybody could have
+// Anchor says that the last record so far, which has this number, is the head that the auditor trusts. Anyone could have
 // appended the later records, so they neither cancel nor review an earlier record.
 func (l *Links) Anchor(number int64) {
 	l.anchor = number

@@ -4,8 +4,8 @@
 // Package records turns AuditRecords into the rows of kubectl countersign audit list, and counts them. Package
 // archive reads and verifies the records first.
 //
-// A later record can add to an earlier row, as when somebody reviews a use of break-glass. So the caller makes
-// two passes:
+// A later record can add to an earlier row, as when an approver reviews a use of break-glass. So the caller
+// makes two passes:
 //
 //	for _, r := range chain { if links.Add(r) { rows = append(rows, links.Row(r)) } }
 //	for _, row := range rows { links.Complete(&row); totals.Add(row) }
@@ -67,7 +67,7 @@ type Row struct {
 	WaitSeconds *int64 `json:"waitSeconds,omitempty"`
 	// By has the accounts that caused the event.
 	By string `json:"by,omitempty"`
-	// UnknownPerson is true if a program acted, or nobody saw the write.
+	// UnknownPerson is true if automation acted, or the write was not observed.
 	UnknownPerson bool   `json:"unknownPerson,omitempty"`
 	Message       string `json:"message,omitempty"`
 	// BreakGlassID identifies the use of break-glass that the record is about.
@@ -248,7 +248,7 @@ func describeControl(c *record.Control) string {
 			what = "Policy " + c.Name + " was deleted"
 		}
 	case record.ControlKeys:
-		what = "These keys sign receipts"
+		what = "Signing keys"
 	case record.ControlGate:
 		what = "The gate is not verified"
 		if c.Verified {
@@ -270,7 +270,7 @@ func keyIDs(keys []receipt.Key) (all []string) {
 	return all
 }
 
-// Actor says who caused the event. It is empty if the operator acted by itself.
+// Actor says who caused the event. It is empty if the operator acted automatically.
 func (row Row) Actor() string {
 	switch {
 	case !row.UnknownPerson:

@@ -1,9 +1,10 @@
 // Copyright The Countersign Authors.
 // SPDX-License-Identifier: Apache-2.0
 
-// Package rights finds the holders of an RBAC right. Kubernetes answers that only for one user at a time, so the package reads the
-// roles and their bindings itself. It cannot see the members of a group, or the rights from another authorizer, such as that of a
-// cloud.
+// Package rights finds the subjects that have an RBAC permission. Kubernetes answers that only for one user at a time, so the
+// package reads the roles and their bindings itself. It cannot see the members of a group, or the permissions from another
+// authorizer, such as a cloud provider's.
+// See https://kubernetes.io/docs/reference/access-authn-authz/authorization/#checking-api-access
 package rights
 
 import (
@@ -65,7 +66,7 @@ type Grant struct {
 	Binding Object `json:"binding"`
 }
 
-// WhoMay returns the grants of any of some rights in a namespace. With an empty namespace, only ClusterRoleBindings count.
+// WhoMay returns the grants of any of the given permissions in a namespace. With an empty namespace, only ClusterRoleBindings count.
 func (r *RBAC) WhoMay(namespace string, rights ...Right) (grants []Grant) {
 	add := func(binding Object, role rbacv1.RoleRef, subjects []rbacv1.Subject) {
 		rules := r.rulesOf(binding.Namespace, role)

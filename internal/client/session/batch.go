@@ -35,15 +35,15 @@ const (
 	VerbBreakGlass Verb = "break-glass"
 )
 
-// Batch is one decision for one or more Releases, which can be in several clusters. The plugin and the pages cast
-// every vote through a Batch. Each Release gets an ordinary vote or request, and no cluster learns about the
+// Batch is one decision for one or more Releases, which can be in several clusters. The plugin and the web UI
+// cast every vote through a Batch. Each Release gets an ordinary vote or request, and no cluster learns about the
 // others, because a withdrawal would not reach the copies of a portable approval.
 type Batch struct {
 	Verb    Verb
 	Comment string
 	// Partial sends the possible votes, even if others fail.
 	Partial bool
-	// Shorten is optional. It fits a diff to the room that the person has to read it.
+	// Shorten is optional. It fits a diff to the available screen space.
 	Shorten func(*view.Diff)
 	Items   []*Item
 }
@@ -87,7 +87,7 @@ func (it *Item) Fail(err error) {
 }
 
 var (
-	// AdmissionPrefix is the text that the API server puts before a refusal.
+	// AdmissionPrefix is the text that the API server puts before a denial.
 	AdmissionPrefix = regexp.MustCompile(`^.*? denied (the )?request: `)
 	endsWithCommand = regexp.MustCompile(`: kubectl .*$`)
 )
@@ -162,7 +162,7 @@ func (b *Batch) prepareItem(ctx context.Context, it *Item) error {
 	return b.prepareVote(ctx, it, w, you)
 }
 
-// skipWithoutCandidate skips a Release that has no candidate. It refuses a vote if the latest spec can still become one.
+// skipWithoutCandidate skips a Release that has no candidate. It rejects a vote if the latest spec can still become one.
 func (b *Batch) skipWithoutCandidate(it *Item, rel *v1alpha2.Release) error {
 	switch {
 	case b.Verb != VerbWithdraw && rel.Status.ObservedGeneration < rel.Generation:
@@ -171,7 +171,7 @@ func (b *Batch) skipWithoutCandidate(it *Item, rel *v1alpha2.Release) error {
 	case b.Verb == VerbReject && rel.Status.RollbackTarget() != "":
 		it.markSkipped("Its newest revision is already promoted. To roll it back: " + wording.PluginCommand(rel, "rollback"))
 	default:
-		it.markSkipped("It has no candidate that waits for votes")
+		it.markSkipped("It has no candidate that awaits approval")
 	}
 	return nil
 }
@@ -190,11 +190,11 @@ func (it *Item) prepareWithdrawal(own *view.Vote) {
 	})
 }
 
-// checkOpenForVotes returns an error if nobody can vote on the candidate now.
+// checkOpenForVotes returns an error if the candidate accepts no votes now.
 func checkOpenForVotes(rel *v1alpha2.Release, isRejection bool) error {
 	switch candidate := rel.Status.Candidate; {
 	case candidate.Halted != nil:
-		return fmt.Errorf("the candidate of Release %s is halted (%s), so nobody can vote on it\n"+
+		return fmt.Errorf("the candidate of Release %s is halted (%s), so it accepts no votes\n"+
 			"See the next steps: %s", rel.Name, candidate.Halted.Reason, wording.PluginCommand(rel, "status"))
 	case !isRejection && digest.OfCandidate(rel) != candidate.Digest:
 		return fmt.Errorf("the spec of Release %s is newer than the digest of its candidate\n"+

@@ -36,7 +36,8 @@ func (s *Session) Endpoints(ctx context.Context, releases []v1alpha2.Release) (a
 		}
 		switch {
 		case apierrors.IsForbidden(err):
-			result.Unread = "You are not allowed to list its Services, Pods or EndpointSlices. That requires ClusterRole view or auditor"
+			result.Unread = "You are not allowed to list its Services, Pods or EndpointSlices. That requires ClusterRole view or " +
+				"countersign-auditor"
 		case errors.Is(err, paging.ErrIncomplete):
 			result.Unread = "It has too many Pods or EndpointSlices to compare them all. Delete unused Pods, and try again"
 		case err != nil:

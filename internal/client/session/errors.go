@@ -16,14 +16,14 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 )
 
-// forbiddenUser finds the user in a refusal by RBAC.
+// forbiddenUser finds the user in an RBAC denial.
 var forbiddenUser = regexp.MustCompile(`User "([^"]+)" cannot`)
 
-// The web pages have their own advice for these errors.
+// The web UI has its own advice for these errors.
 var (
 	ErrNotFound  = errors.New("not found")
-	ErrLogin     = errors.New("the API server does not accept your login")
-	ErrNoWebhook = errors.New("the webhook does not answer, so nobody can change Releases")
+	ErrLogin     = errors.New("the API server does not accept your credentials")
+	ErrNoWebhook = errors.New("the webhook does not respond, so no user can change Releases")
 )
 
 // roleFor returns the ClusterRole that allows a verb on a resource.
@@ -57,7 +57,7 @@ func (s *Session) Explain(err error, verb, resource string) error {
 		return fmt.Errorf("%w\nRollbacks still work, also with kubectl countersign rollback\n"+
 			"Ask the platform team to restore the webhook (docs/operations/recovery.md)\nDetails: %w", ErrNoWebhook, err)
 	case apierrors.IsConflict(err):
-		return fmt.Errorf("another user or program changed the object at the same time\nRun the command again\nDetails: %w", err)
+		return fmt.Errorf("another user or controller changed the object at the same time\nRun the command again\nDetails: %w", err)
 	}
 	var status apierrors.APIStatus
 	if !errors.As(err, &status) {
@@ -66,7 +66,7 @@ func (s *Session) Explain(err error, verb, resource string) error {
 	return err
 }
 
-// explainMissingRole adds the command that allows a request which RBAC has refused.
+// explainMissingRole adds the command that allows a request which RBAC has denied.
 func (s *Session) explainMissingRole(err error, verb, resource string) error {
 	user := "YOU"
 	if found := forbiddenUser.FindStringSubmatch(err.Error()); found != nil {
@@ -79,8 +79,8 @@ func (s *Session) explainMissingRole(err error, verb, resource string) error {
 		verb, resource, s.Namespace, shortUser, role, s.Namespace, role, user, err)
 }
 
-// isAdmissionDenial reports whether an admission policy or webhook refused the request. Its message
-// already contains the next step.
+// isAdmissionDenial reports whether an admission policy or webhook denied the request. Its message already
+// contains the next step.
 func isAdmissionDenial(message string) bool {
 	return strings.Contains(message, "denied the request") || strings.Contains(message, "denied request")
 }

@@ -78,7 +78,7 @@ type leavingApplication struct {
 	release string
 }
 
-// deleteAndEndProtection returns at once if the Release is gone already.
+// deleteAndEndProtection returns immediately if the Release is gone already.
 func (s *Session) deleteAndEndProtection(ctx context.Context, name string, report func(string)) error {
 	rel := &v1alpha2.Release{}
 	if err := s.Client.Get(ctx, s.Key(name), rel); err != nil {
@@ -116,7 +116,7 @@ func (s *Session) deleteAndEndProtection(ctx context.Context, name string, repor
 	return s.deleteAndWait(ctx, rel)
 }
 
-// whyNotLeave refuses to leave if the team's objects would run something else than the active revision.
+// whyNotLeave blocks leaving if the team's objects would run something else than the active revision.
 func whyNotLeave(rel *v1alpha2.Release) error {
 	hasOwnTemplate := len(rel.References()) < len(rel.Workloads())
 	status := &rel.Status
@@ -175,7 +175,7 @@ func (s *Session) readLeavingApplication(ctx context.Context, name string) (*lea
 	}
 	switch {
 	case slices.ContainsFunc(app.ofOperator, isProtected):
-		return nil, fmt.Errorf("somebody deleted Release %s without ending its protection\n"+
+		return nil, fmt.Errorf("Release %s was deleted without ending its protection\n"+
 			"Create the Release again, and repeat this command", name)
 	case len(app.ownDeployments)+len(app.ownCronJobs) == 0:
 		return nil, fmt.Errorf("namespace %s has no Release %s, and no Deployment or CronJob that it has paused", s.Namespace, name)
@@ -217,7 +217,7 @@ func (s *Session) resumeDeployments(ctx context.Context, app *leavingApplication
 	return nil
 }
 
-// hasRolledOut returns an error if Kubernetes cannot create the Pods, for example because a policy refuses them.
+// hasRolledOut returns an error if Kubernetes cannot create the Pods, for example because a policy denies them.
 func hasRolledOut(deployment *appsv1.Deployment) (bool, error) {
 	status := &deployment.Status
 	if status.ObservedGeneration < deployment.Generation {
@@ -315,8 +315,9 @@ func (s *Session) waitForLastJob(ctx context.Context, cronJob *batchv1.CronJob, 
 	})
 }
 
-// When somebody resumes a CronJob, Kubernetes starts the last run that it has missed. The operator's copy has done that run
+// When a CronJob is resumed, Kubernetes starts the last run that it has missed. The operator's copy has done that run
 // already. A new object has missed no run, so resumeCronJobs creates each CronJob again.
+// See https://kubernetes.io/docs/concepts/workloads/controllers/cron-jobs/#schedule-suspension
 func (s *Session) resumeCronJobs(ctx context.Context, app *leavingApplication, report func(string)) error {
 	for _, cronJob := range app.ownCronJobs {
 		isWanted := cronJob.Annotations[v1alpha2.ScheduledAnnotation] != ""
@@ -332,9 +333,9 @@ func (s *Session) resumeCronJobs(ctx context.Context, app *leavingApplication, r
 		resumed.ManagedFields = cronJob.ManagedFields
 		resumed.Spec.Suspend = nil
 
-		// If admission refuses the new object, the old one must stay. The API server tests the name last.
+		// If admission denies the new object, the old one must stay. The API server tests the name last.
 		if err := s.Client.Create(ctx, resumed.DeepCopy(), client.DryRunAll); !apierrors.IsAlreadyExists(err) {
-			return s.Explain(cmp.Or(err, errors.New("somebody has deleted CronJob "+cronJob.Name)), "create", "cronjobs")
+			return s.Explain(cmp.Or(err, errors.New("a user has deleted CronJob "+cronJob.Name)), "create", "cronjobs")
 		}
 		report("Resuming CronJob " + cronJob.Name + ".")
 		uninterrupted := context.WithoutCancel(ctx)

@@ -225,7 +225,7 @@ func (s *Session) ReadPolicies(ctx context.Context, w *view.World) error {
 	return s.Explain(err, "list", "approvalpolicies")
 }
 
-// ReadPerson reads the policies, and the identity and the rights of the user.
+// ReadPerson reads the policies, and the user's identity and permissions.
 func (s *Session) ReadPerson(ctx context.Context, w *view.World) (err error) {
 	if err := s.ReadPolicies(ctx, w); err != nil {
 		return err
@@ -371,7 +371,7 @@ func (s *Session) MayList(ctx context.Context) (bool, error) {
 // votesPolicy is the admission policy for votes.
 const votesPolicy = "votes-are-personal.countersign.dev"
 
-// Voters returns the logins and the names that can vote. Each is empty if the user cannot read it from the admission policy.
+// `Voters` returns the credentials and the usernames that can vote. Each is empty if the user cannot read it from the admission policy.
 func (s *Session) Voters(ctx context.Context) (identity.Logins, identity.Rule) {
 	votes := &admissionregistrationv1.ValidatingAdmissionPolicy{}
 	if s.Client.Get(ctx, client.ObjectKey{Name: votesPolicy}, votes) != nil {

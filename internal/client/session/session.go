@@ -1,15 +1,15 @@
 // Copyright The Countersign Authors.
 // SPDX-License-Identifier: Apache-2.0
 
-// Package session reads and writes Releases with the credentials of one person. The commands of the plugin and
-// the web pages both use it, so they read the same objects and write the same votes:
+// Package session reads and writes Releases with one user's credentials. The plugin and the web UI both use
+// it, so they read the same objects and write the same votes:
 //
 //	s, err := session.New(config, "shop")
 //	world, err := s.World(ctx, "shop")
 //	report := view.ReportOf(world)
 //
-// A person can approve several Releases at once. The package then writes an ordinary vote on each Release, so
-// the operator needs no second kind of approval, and the person can withdraw each vote on its own.
+// A user can approve several Releases in one batch. The package then writes an ordinary vote on each Release,
+// so the operator needs no second kind of approval, and the person can withdraw each vote on its own.
 package session
 
 import (

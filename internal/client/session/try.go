@@ -44,7 +44,7 @@ func (s *Session) Try(ctx context.Context, name, release string) (*v1alpha2.Chec
 		return template.Status.Trial != nil && template.Status.Trial.ID == id, nil
 	})
 	if errors.Is(err, context.DeadlineExceeded) {
-		return nil, errors.New("the operator has not answered\nCheck that it runs: kubectl get deployments -n countersign-system")
+		return nil, errors.New("the operator has not responded\nCheck that it runs: kubectl get deployments -n countersign-system")
 	}
 	return template, err
 }

@@ -39,7 +39,7 @@ func (s *Session) writeVote(ctx context.Context, rel *v1alpha2.Release, slot, va
 		annotations[v1alpha2.CommentPrefix+slot] = comment
 	}
 	if needsNewReceipt(rel, slot, value) {
-		// The API server ignores a change to the same value, so nobody would sign the new vote.
+		// The API server ignores a change to the same value, so the webhook would not sign the new vote.
 		if err := s.Withdraw(ctx, rel, slot); err != nil {
 			return err
 		}

@@ -86,7 +86,8 @@ func (w *World) pauseOrResume() Action {
 		effect := "No candidate starts or is promoted until you resume. Traffic and rollbacks are not affected" + inGit
 		return Action{Verb: "pause", Label: "Pause", Effect: effect}
 	}
-	resume := Action{Verb: "resume", Label: "Resume", Effect: "Candidates continue, and are promoted once they have their approvals" + inGit}
+	resume := Action{Verb: "resume", Label: "Resume",
+		Effect: "Candidates continue, and are promoted once they have their approvals" + inGit}
 	if candidate := w.status().Candidate; candidate != nil && candidate.Halted == nil {
 		resume.Destination = ToCandidate
 	}

@@ -79,7 +79,7 @@ func (w *World) describeCommand(verb string) (purpose string, flags []string) {
 }
 
 var purposes = map[string]string{
-	"abort":           "give up this candidate",
+	"abort":           "abort this candidate",
 	"approve":         "approve the candidate",
 	"diff":            "review the changes",
 	"doctor":          "find the broken part of the approval gate",

@@ -18,7 +18,8 @@ import (
 )
 
 // Diff is the output of kubectl countersign diff: the changes between the active revision and the candidate. Without a candidate, it
-// has the changes that the active revision brought. All its content comes from the stored revisions of these two digests. The spec can belong to another revision.
+// has the changes that the active revision brought. All its content comes from the stored revisions of these two digests.
+// The spec can belong to another revision.
 type Diff struct {
 	Name      string `json:"name"`
 	Namespace string `json:"namespace"`
@@ -34,7 +35,7 @@ type Diff struct {
 	// Summary is nil if the content of the candidate is missing.
 	Summary *summary.Summary `json:"summary,omitempty"`
 	Parts   []Part           `json:"parts,omitempty"`
-	// Unseen says which content of the candidate is missing. The plugin and the pages approve only if it is empty.
+	// Unseen says which content of the candidate is missing. The plugin and the web UI approve only if it is empty.
 	Unseen string `json:"unseen,omitempty"`
 	// content is the stored revision of the candidate, or nil.
 	content *revision.Revision
@@ -125,12 +126,11 @@ func (w *World) candidateWarnings() Part {
 	candidate := w.status().Candidate
 	var warnings []string
 	if candidate.Halted != nil {
-		warnings = append(warnings, fmt.Sprintf("The candidate is halted (%s), so nobody can approve it", candidate.Halted.Reason))
+		warnings = append(warnings, fmt.Sprintf("The candidate is halted (%s), so it cannot be approved", candidate.Halted.Reason))
 	}
 	if w.SpecIsNewer() {
-		warnings = append(warnings, "Somebody has changed the spec, so nobody can approve this candidate at the moment. "+
-			"You see the candidate as it was before that change. "+
-			"If you rejected it, keep your rejection, because the author can undo the change")
+		warnings = append(warnings, "The spec has changed, so this candidate cannot be approved at the moment. You see the candidate as "+
+			"it was before that change. If you rejected it, keep your rejection, because the author can undo the change")
 	}
 	return Part{Name: "Warnings", Level: bad, Says: warnings}
 }
@@ -166,8 +166,8 @@ func (w *World) Compare(from, to string) (parts []Part, unseen string) {
 	}
 	for _, changed := range revision.ChangedConfigMaps(before, after) {
 		if w.ConfigMaps[changed.Hash] == nil {
-			unseen = fmt.Sprintf("The data of ConfigMap %s is in its copy %s, "+
-				"which is missing, has other data, or is not readable for you", changed.Name, changed.Copy)
+			unseen = fmt.Sprintf("The data of ConfigMap %s is in its snapshot %s, which is missing, has other data, or is not readable "+
+				"for you", changed.Name, changed.Copy)
 		}
 	}
 	if unseen != "" && w.TooLarge {
@@ -240,8 +240,8 @@ func secretNotes(r *revision.Revision) (notes []string) {
 func rotationNotes(config []v1alpha2.ConfigSnapshot) (notes []string) {
 	for _, c := range config {
 		if c.Rotates {
-			notes = append(notes, fmt.Sprintf("Secret %s rotates: trusted programs change its values without an approval. "+
-				"Anybody who controls its source controls its values", c.Name))
+			notes = append(notes, fmt.Sprintf("Secret %s rotates: trusted automation changes its values without an approval. Anyone who "+
+				"controls its source controls its values", c.Name))
 		}
 	}
 	return notes

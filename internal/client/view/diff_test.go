@@ -110,10 +110,10 @@ func TestDiffShowsEachWorkloadAndStep(t *testing.T) {
 	text := diff.Text(Style{})
 	contains(t, text,
 		"Deployment mail\n", "- |      image: app@"+one, "+ |      image: app@"+two, "Deployment fresh (added)\n       1 + |", "Deployment old (removed)",
-		"Unchanged\n  Deployment steady, Step migrate", "The content of image tool:latest, because its tag can move", "Step seed\n", "Step gone (removed)",
+		"Unchanged\n  Deployment steady, Job migrate", "The content of image tool:latest, because its tag can move", "Job seed\n", "Job gone (removed)",
 		"ConfigMap log\n  ~ level: info -> debug", "Secret key\n  ~ hash: hmac-info -> hmac-debug", Verified)
 	lacks(t, text, "BlueGreen", "green", "Service", "NOT SHOWN", "Warnings")
-	contains(t, diff.SummaryText(Style{}), "does not undo the steps migrate, seed", "Nothing yet. It starts only after the approval")
+	contains(t, diff.SummaryText(Style{}), "does not undo the Jobs migrate, seed", "Nothing yet. It starts only after the approval")
 	contains(t, diff.Text(Style{Wide: true}), "~ template.spec.containers[app].image: app@"+one+" -> app@"+two, "Everything that the digest covers")
 }
 
@@ -124,7 +124,7 @@ func TestNothingShowsTheStepsOfANewerSpec(t *testing.T) {
 		w.Release.Spec.PrePromotionJobs, w.Release.Spec.Irreversible = []v1alpha2.PrePromotionJob{stepOf("harmless", "harmless")}, true
 		w.Release.Spec.Services, w.Release.Spec.Template = []v1alpha2.ServiceRef{{Name: "metrics"}}, podOf("harmless")
 		text := DiffOf(w).Text(Style{})
-		contains(t, text, "Somebody has changed the spec, so nobody can approve", "the steps migrate, seed", "Step seed\n", "image: app@"+two)
+		contains(t, text, "The spec has changed, so this candidate cannot be approved", "the Jobs migrate, seed", "Job seed\n", "image: app@"+two)
 		lacks(t, text, "harmless", "metrics", "irreversible")
 		w.Revisions = nil // as in a list
 		lacks(t, ReportOf(w).Text(Style{})+fmt.Sprint(SummaryOf(w)), "harmless")
@@ -138,7 +138,7 @@ func TestDiffSaysWhatItCannotShow(t *testing.T) {
 		says, none []string
 	}{
 		"the stored candidate is missing": {func(w *World) { delete(w.Revisions, w.status().Candidate.Digest) }, "ControllerRevision shop.countersign-revision-", nil, []string{"Deployment", "level"}},
-		"a copy has other data":           {func(w *World) { delete(w.ConfigMaps, w.status().Candidate.Config[0].Hash) }, "ConfigMap log is in its copy log-debug", []string{"Deployment mail"}, []string{"level"}},
+		"a copy has other data":           {func(w *World) { delete(w.ConfigMaps, w.status().Candidate.Config[0].Hash) }, "ConfigMap log is in its snapshot log-debug", []string{"Deployment mail"}, []string{"level"}},
 		"there is no digest yet":          {func(w *World) { w.status().Candidate.Digest = "" }, "no digest yet", nil, []string{"Deployment", "level"}},
 		"the stored active revision is missing": {func(w *World) { delete(w.Revisions, w.activeDigest()) }, "",
 			[]string{"you see all fields", "Deployment steady\n       1 + |", "+ level: debug", "The earlier revision is not available"}, nil},
@@ -184,7 +184,7 @@ func TestDiffWarns(t *testing.T) {
 		c := w.status().Candidate
 		c.Halted = &v1alpha2.HaltedStatus{Reason: v1alpha2.ReasonAborted}
 		c.UnknownAuthors = v1alpha2.UnknownAuthors{{Cause: v1alpha2.CauseNotCopied, Kind: v1alpha2.Secret, Name: "live"}}
-		contains(t, DiffOf(w).Text(Style{}), "It is unknown who changed Secret live, which is not copied", "NodePort", "192.0.2.1", "real: |-\n", `"false": a\nb`, "marked as irreversible", "halted (Aborted), so nobody can approve it",
+		contains(t, DiffOf(w).Text(Style{}), "It is unknown who changed Secret live, which is not copied", "NodePort", "192.0.2.1", "real: |-\n", `"false": a\nb`, "marked as irreversible", "halted (Aborted), so it cannot be approved",
 			"The data of Secret live, which can change", "+ url: (new value)")
 	})
 }
@@ -211,7 +211,7 @@ func TestStatusShowsWorkloadsAndSteps(t *testing.T) {
 		{Reason: v1alpha2.BlockerSteps, WaitingFor: "steps migrate, seed"},
 	}
 	text := ReportOf(w).Text(Style{Wide: true})
-	contains(t, text, "Steps migrate, seed will run",
+	contains(t, text, "Jobs migrate, seed will run",
 		"NotStarted  migrate", "mail-active", "1/2 Pods available, not updated yet  a Pod crashes", "suspended")
 	lacks(t, text, "blue", "green", "[]")
 	contains(t, ReportOf(w).Text(Style{}), "steps migrate, seed (", "a Pod crashes")
@@ -220,6 +220,6 @@ func TestStatusShowsWorkloadsAndSteps(t *testing.T) {
 	st.PrePromotionJobs = []v1alpha2.PrePromotionJobStatus{{Name: "migrate", Digest: st.Candidate.Digest, State: v1alpha2.JobRunning, Job: v1alpha2.JobStatus{Name: "shop-migrate-1"}}}
 	contains(t, ReportOf(w).Text(Style{}), "step migrate  Running")
 	text = ReportOf(w).Text(Style{Wide: true})
-	contains(t, text, "Running     migrate", "Job shop-migrate-1", "Step seed will run", "Its steps have begun")
+	contains(t, text, "Running     migrate", "Job shop-migrate-1", "Job seed will run", "Its pre-promotion Jobs have begun")
 	lacks(t, text, "has no Pods and")
 }

@@ -92,7 +92,7 @@ const askForAuditor = "ask an administrator to bind ClusterRole countersign-audi
 
 // Stopped says what it means that no Pod of the operator is available.
 const Stopped = "The operator is not running. There are no promotions, rollbacks or repairs until you fix it. " +
-	"Active revisions keep serving. To roll back meanwhile: docs/operations/recovery.md, Roll back without the operator"
+	"Active revisions keep serving. To roll back meanwhile: docs/operations/recovery.md, Rollback without the operator"
 
 // OperatorName is the name of the operator's Deployment.
 const OperatorName = "countersign-operator"
@@ -121,7 +121,7 @@ type Finding struct {
 	// Remedy says what to do, unless a message of the operator in Says already does. Command carries it out.
 	Remedy  string `json:"remedy,omitempty"`
 	Command string `json:"command,omitempty"`
-	// Decision is its number among the ten decisions of SECURITY.md, or 0.
+	// Decision is its number among the ten decisions in docs/security/threat-model.md, or 0.
 	Decision int `json:"decision,omitempty"`
 }
 
@@ -150,6 +150,7 @@ func CheckupOf(g *Gate) Checkup {
 	c.checkRecordStore(g.Records)
 	c.checkLogin(g)
 	c.checkGroups(g)
+	c.checkStaleBindings(g)
 	c.Findings = append(c.Findings, examineWays(g)...)
 	slices.SortStableFunc(c.Findings, func(a, b Finding) int {
 		return slices.Index(worstFirst, a.State) - slices.Index(worstFirst, b.State)
@@ -199,11 +200,11 @@ func (c *Checkup) checkProcesses(g *Gate) {
 	broken := 0
 	for i := range g.Processes {
 		deployment := &g.Processes[i]
-		if deployment.Status.AvailableReplicas != 0 || deployment.Name == "countersign-web" { // the gate works without the pages
+		if deployment.Status.AvailableReplicas != 0 || strings.HasSuffix(deployment.Name, "-web") { // the gate works without the web UI
 			continue
 		}
 		broken++
-		if deployment.Name == OperatorName {
+		if strings.HasSuffix(deployment.Name, "-operator") { // fullnameOverride can change the prefix
 			c.operatorIsStopped = true
 		}
 		c.addFinding(GuardProcesses, StateFail, "Deployment %s has no available Pods", deployment.Name)
@@ -248,7 +249,7 @@ func (c *Checkup) checkNamespaceLabel(g *Gate) {
 	}
 }
 
-// checkPodSecurity reports the Pod Security level. It matters because the Pods of a candidate start before anybody approves them.
+// checkPodSecurity reports the Pod Security level. It matters because the candidate's Pods start before their approval.
 func (c *Checkup) checkPodSecurity(g *Gate) {
 	if level, policy := approval.RequiresPodSecurity(g.Policies); level != "" {
 		c.addFinding(GuardPodSecurity, StatePass, "ApprovalPolicy %s requires level %s for the Pods of Releases", policy, level)
@@ -313,7 +314,8 @@ func (c *Checkup) checkGroups(g *Gate) {
 		}
 		c.addFinding(GuardGroups, StateWarn, "A policy needs group %s for approvals or emergencies, but no binding lets it %s %s",
 			group, needed[i].Verbs[0], needed[i].Resources[0])
-		c.advise("bind the approver role", fmt.Sprintf("kubectl create rolebinding %q -n %s --clusterrole=countersign-release-approver --group=%q",
+		c.advise("bind the approver role", fmt.Sprintf(
+			"kubectl create rolebinding %q -n %s --clusterrole=countersign-release-approver --group=%q",
 			"countersign-release-approver-"+strings.ReplaceAll(group, "/", "-"), g.Namespace, group))
 	}
 	if len(able) > 0 {

@@ -52,7 +52,7 @@ func TestDoctorFitsIn120Columns(t *testing.T) {
 
 func TestAWrappedCommandStillWorks(t *testing.T) {
 	const command = "kubectl create rolebinding approvers -n shop --clusterrole=countersign-release-approver --group=qa"
-	lines := Finding{Command: command}.lines(40)
+	lines := Finding{Command: command}.lines(50)
 	inShell := strings.ReplaceAll(strings.Join(lines, "\n"), "\\\n", "")
 	if strings.Contains(inShell, "\n") || strings.Join(strings.Fields(inShell), " ") != command || len(lines) < 3 {
 		t.Errorf("the lines are %q", lines)

@@ -28,7 +28,7 @@ func (c Checkup) Text(style Style) string {
 	p.printFindings(c.Findings)
 	p.printHeading("For information: these actions move traffic without an approval, and the audit trail records each use")
 	p.printFindings(c.Exceptions)
-	p.printHeading("Not checked: review these yourself, as SECURITY.md describes")
+	p.printHeading("Not checked: review these yourself (docs/security/threat-model.md)")
 	p.printFindings(c.NotExamined)
 	return p.String()
 }
@@ -74,7 +74,7 @@ func (f Finding) lines(width int) (lines []string) {
 		paragraphs = append(paragraphs, fmt.Sprintf("- %s (%s)", grant.Subject, grant.Binding))
 	}
 	if f.Remedy != "" {
-		paragraphs = append(paragraphs, "Remedy: "+f.Remedy+formatUnlessEmpty(f.Decision, " (SECURITY.md, decision %d)"))
+		paragraphs = append(paragraphs, "Remedy: "+f.Remedy+formatUnlessEmpty(f.Decision, " (threat model, decision %d)"))
 	}
 	for _, paragraph := range paragraphs {
 		lines = append(lines, wrap(makePrintable(paragraph), width)...)

@@ -52,7 +52,8 @@ func OutcomeOf(w *World) Outcome {
 		outcome.Next = w.describePendingRollback()
 	case hasTrouble:
 	case isRollingBack:
-		outcome = Outcome{Headline: w.usersGet(versions.Active) + ", until the rollback", Detail: w.describePendingRollback(), Level: doubtful}
+		outcome = Outcome{Headline: w.usersGet(versions.Active) + ", until the rollback",
+			Detail: w.describePendingRollback(), Level: doubtful}
 		if reason, isProblem := mainReason(&w.Release); isProblem {
 			outcome.Detail += ". " + reason
 		}

@@ -72,7 +72,7 @@ func (p *page) printResults(r Report) {
 		}
 	}
 	for _, vote := range r.Votes {
-		voter := cmp.Or(vote.User, "an unknown voter")
+		voter := cmp.Or(vote.User, "an unknown user")
 		if !vote.Counted {
 			rows = append(rows, newRow(r.Candidate.Version, voter, cell{"Not counted", doubtful}, vote.Why))
 		} else if vote.Decision == string(approval.Approve) {

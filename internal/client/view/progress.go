@@ -120,7 +120,7 @@ var stageOfReason = map[string]string{
 	v1alpha2.ReasonCheckFailed:              stageChecks,
 	v1alpha2.ReasonAwaitingApproval:         stageApproval,
 	v1alpha2.BlockerSteps:                   stageSteps,
-	v1alpha2.ReasonStepFailed:               stageSteps,
+	v1alpha2.ReasonJobFailed:                stageSteps,
 }
 
 func (w *World) stageOfCandidate() string {

@@ -31,7 +31,7 @@ func (c Commit) People() string {
 	return by + "; " + cmp.Or(formatUnlessEmpty(strings.Join(c.Reviewers, ", "), "reviewed by %s"), "no known reviewer")
 }
 
-// safeLink matches https addresses of visible ASCII characters. It refuses a username, which can look like a host.
+// safeLink matches https addresses of visible ASCII characters. It rejects a username, which can look like a host.
 var safeLink = regexp.MustCompile(`^https://([A-Za-z0-9.-]+(?::[0-9]+)?)(?:[/?#][!-~]*)?$`)
 
 // LinkHost returns the host of an address. It is empty if the address must not become a link.

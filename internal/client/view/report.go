@@ -152,7 +152,7 @@ type Command struct {
 	For  string `json:"for"`
 }
 
-// Vote is a vote as the status stores it, with the voter's comment.
+// Vote is a vote as the status stores it, with the user's comment.
 type Vote struct {
 	v1alpha2.VoteStatus
 	Comment string `json:"comment,omitempty"`
@@ -166,7 +166,7 @@ type Missing struct {
 	Groups []string `json:"groups,omitempty"`
 	// ByRBAC has the names of the approvalrules on which RBAC must allow approve.
 	ByRBAC []string `json:"byRBAC,omitempty"`
-	// Broken explains why nobody can satisfy the rule.
+	// Broken explains why the rule is unsatisfiable.
 	Broken string `json:"broken,omitempty"`
 }
 
@@ -297,9 +297,9 @@ func (w *World) explainVotes(r *Report) {
 // People lists the people who can approve.
 func (m Missing) People() string {
 	if m.Broken != "" {
-		return "nobody: " + m.Broken
+		return "no user: " + m.Broken
 	}
-	return cmp.Or(describePeople(m.Users, m.Groups, m.ByRBAC), "nobody: ask the owners of the policy to add people")
+	return cmp.Or(describePeople(m.Users, m.Groups, m.ByRBAC), "no user: ask the owners of the policy to add people")
 }
 
 func describePeople(users, groups, byRBAC []string) string {
@@ -391,7 +391,7 @@ func (w *World) reinstateNotes() []string {
 	if !rolledBack.MayBeReinstated(w.Now) {
 		return nil
 	}
-	note := fmt.Sprintf("Until %s, an approver can reinstate %s without new votes.",
+	note := fmt.Sprintf("Until %s, an approver can reinstate %s without new approvals.",
 		formatTime(rolledBack.ReinstateDeadline.Time), summary.VersionsOf(status).RolledBack)
 	if status.WhyNotReinstatable(w.Now) != "" {
 		note += " They have to apply that revision again first."

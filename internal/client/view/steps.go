@@ -84,7 +84,7 @@ func (w *World) Ahead() (says []string) {
 	}
 	switch {
 	case slices.ContainsFunc(status.PrePromotionJobs, func(s v1alpha2.PrePromotionJobStatus) bool { return s.Digest == candidate.Digest }):
-		says = append(says, "The candidate is not tested. Its steps have begun, and it has no other Pods")
+		says = append(says, "The candidate is not tested. Its pre-promotion Jobs have begun, and it has no other Pods")
 	case len(CandidateEnvironment(&w.Release)) == 0:
 		says = append(says, "The candidate has no Pods and is not tested. It starts with the promotion")
 	default:
@@ -95,9 +95,9 @@ func (w *World) Ahead() (says []string) {
 
 func describeStepsAhead(steps []string) string {
 	if len(steps) == 1 {
-		return "Step " + steps[0] + " will run before the promotion. A rollback does not undo it"
+		return "Job " + steps[0] + " will run before the promotion. A rollback does not undo it"
 	}
-	return "Steps " + strings.Join(steps, ", ") + " will run in this order before the promotion. A rollback does not undo them"
+	return "Jobs " + strings.Join(steps, ", ") + " will run in this order before the promotion. A rollback does not undo them"
 }
 
 // InPlaceState is the state of an in-place workload of the active revision.

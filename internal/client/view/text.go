@@ -23,7 +23,7 @@ type Style struct {
 	Wide bool
 }
 
-// Level is the weight of a text. It decides the color in a terminal, and is a class in the style sheet of the web pages.
+// Level is the weight of a text. It decides the color in a terminal, and is a class in the web UI's style sheet.
 type Level string
 
 const (
@@ -80,7 +80,7 @@ type page struct {
 	versions map[string]string
 }
 
-// shortDigest does not match a full digest, which somebody may have to type.
+// shortDigest does not match a full digest, which a user may have to type.
 var shortDigest = regexp.MustCompile(`sha256:[0-9a-f]{12}\b`)
 
 // textOf returns what the terminal shows of a cell.

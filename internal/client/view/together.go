@@ -10,7 +10,7 @@ import (
 	"strings"
 )
 
-// Member is one of several Releases on which a person decides at once.
+// Member is one of several Releases that a user reviews in one batch.
 type Member struct {
 	// Context is the context of the kubeconfig, or empty for the current one.
 	Context   string

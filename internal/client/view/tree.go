@@ -30,7 +30,8 @@ func (p *page) printEnvironments(r Report) {
 			continue
 		}
 		role := strings.Join(nonEmpty(strings.ToLower(c.Label), string(c.Color)), ", ")
-		p.printLine(cell{"  " + cmp.Or(c.Name, "-"), strong}, plainCell("(%s)%s", role, formatUnlessEmpty(wording.Few(c.Authors, 3), " by %s")))
+		p.printLine(cell{"  " + cmp.Or(c.Name, "-"), strong},
+			plainCell("(%s)%s", role, formatUnlessEmpty(wording.Few(c.Authors, 3), " by %s")))
 		if p.Wide {
 			p.printMessage(strings.Join(nonEmpty(formatUnlessEmpty(c.RevisionNumber, "revision %d"), c.Digest, c.About), ", "), plain)
 		}

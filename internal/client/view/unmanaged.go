@@ -20,7 +20,7 @@ type Others struct {
 	Namespace string
 	// Names are sorted, for example deployment/redis.
 	Names []string
-	// RefusedBy is a policy that refuses new ones, or empty.
+	// RefusedBy is a policy that denies new ones, or empty.
 	RefusedBy string
 	// Unread says why the list may be incomplete, or is empty.
 	Unread string
@@ -31,7 +31,7 @@ func (c *Checkup) checkUnmanagedWorkloads(o *Others) {
 	switch {
 	case o == nil:
 	case len(o.Names) > 0:
-		refused := formatUnlessEmpty(o.RefusedBy, "They keep running, but ApprovalPolicy %s refuses their replacements")
+		refused := formatUnlessEmpty(o.RefusedBy, "They keep running, but ApprovalPolicy %s denies their replacements")
 		c.addFinding(GuardOthers, StateWarn, "Namespace %s has Pods that no Release runs: %s. %s",
 			o.Namespace, wording.Few(o.Names, othersShown),
 			cmp.Or(o.Unread, refused, "They can change without approval"))

@@ -28,7 +28,7 @@ type You struct {
 	MayApprove bool `json:"mayApprove"`
 	// Why has the reason if the user cannot approve.
 	Why string `json:"why,omitempty"`
-	// Seat is the rule that needs the approval.
+	// `Seat` is the rule that needs the approval.
 	Seat string `json:"seat,omitempty"`
 	// ValidFor says how long the approval would count.
 	ValidFor string `json:"validFor,omitempty"`
@@ -77,7 +77,7 @@ func YouOf(w *World) *You {
 	switch candidate := w.status().Candidate; {
 	case candidate == nil:
 	case candidate.Halted != nil:
-		you.Why = "The candidate is halted, so nobody can vote on it"
+		you.Why = "The candidate is halted, so it accepts no votes"
 	case candidate.Digest == "":
 		you.Why = "You can vote when the candidate has started"
 	default:
@@ -108,15 +108,15 @@ func (w *World) offerRequests(you *You, policies []approval.Policy) {
 // predictVote finds out what a vote of the user on an open candidate would do. It evaluates the votes three times: as they
 // are, with an approval of the user, and with a rejection of the user.
 //
-// For example, a rule requires 2 approvals, and alice has approved. An approval of bob would raise the filled seats from
-// 1 to 2, so bob may approve. If carol has approved too, 2 seats are filled with and without bob, so his approval is not needed.
+// For example, a rule requires 2 approvals, and alice has approved. An approval of bob would raise the counted approvals from 1
+// to 2, so bob may approve. If carol has approved too, 2 approvals count with and without bob, so his approval is not needed.
 func (w *World) predictVote(you *You, policies []approval.Policy) {
 	rel := &w.Release
 	candidate := w.status().Candidate
 	person := w.Person
 	subject := w.approvalSubject()
 
-	// Ask the policies for the rights of the user.
+	// Evaluate the user's permissions under the policies.
 	eligible, whyIneligible := approval.Eligibility(policies, subject, person.User, person.Groups, person.Permitted...)
 	if !eligible && person.Unrestricted && approval.LacksRole(policies, subject, person.User, person.Groups) {
 		whyIneligible = approval.ExplainWildcardRole(person.User, rel.Namespace)
@@ -133,7 +133,7 @@ func (w *World) predictVote(you *You, policies []approval.Policy) {
 	_, ownRejection := w.evaluateWithOwnVote(policies, approval.Reject)
 	you.Veto = ownRejection.Counted
 
-	// Find the first reason against an approval, or else the seat that the approval would fill.
+	// Find the first reason against an approval, or else the rule that the approval would count for.
 	approvals := w.status().Blockers.Find(v1alpha2.ReasonAwaitingApproval)
 	switch {
 	case you.Rejected():
@@ -141,12 +141,13 @@ func (w *World) predictVote(you *You, policies []approval.Policy) {
 	case slices.Contains(candidate.Authors, person.User):
 		you.Why = "You changed this release, so you cannot approve it"
 	case digest.OfCandidate(rel) == "":
-		you.Why = "The author has changed the release again, so nobody can approve this candidate at the moment"
+		you.Why = "The author has changed the release again, so this candidate cannot be approved at the moment"
 	case you.Ineligible:
 		you.Why = "You cannot approve it: " + whyIneligible.String()
 	case person.ReadOnly:
 		you.Why = fmt.Sprintf("You may not write Releases in namespace %s. Ask an administrator to run: "+
-			"kubectl create rolebinding approvers -n %[1]s --clusterrole=countersign-release-approver --user=%s", rel.Namespace, person.User)
+			"kubectl create rolebinding approvers -n %[1]s --clusterrole=countersign-release-approver --user=%s",
+			rel.Namespace, person.User)
 	case len(current.Vetoes) > 0:
 		you.Why = strings.Join(current.Vetoes, ", ") + " rejected this candidate, so no approval can promote it"
 	case approvals != nil && !withApproval.ApproveFrom.IsZero():
@@ -154,7 +155,7 @@ func (w *World) predictVote(you *You, policies []approval.Policy) {
 	case you.Own != nil && (you.Own.Counted || you.Own.Why == ""):
 		// The user has approved. That approval counts, or the operator has not seen it yet.
 	case you.Unsure && candidate.VetoTime != nil:
-		you.Why = "Somebody rejected this candidate, so no approval can promote it"
+		you.Why = "This candidate was rejected, so no approval can promote it"
 	case you.Unsure && approvals != nil:
 		you.Seat = "a missing approval"
 		you.ValidFor = "the time that the policy allows"
@@ -173,7 +174,7 @@ func (w *World) predictVote(you *You, policies []approval.Policy) {
 func (w *World) approvalSubject() approval.Subject {
 	subject := approval.SubjectOf(w.status(), w.status().Candidate)
 	subject.People = w.People
-	// The condition has the same reason if the list is complete, but a policy refuses an unknown author.
+	// The condition has the same reason if the list is complete, but a policy denies an unknown author.
 	subject.AuthorsKnown = !approvedHasReason(&w.Release, v1alpha2.ReasonAuthorsUnknown) || approval.DescribeRefusableAuthor(subject) != ""
 	return subject
 }
@@ -273,8 +274,8 @@ func (p *Person) LoginProblem(accepted identity.Logins, rule identity.Rule) stri
 	case !rule.IsPerson(p.User):
 		return "Only people can vote, and " + p.User + " is not a person"
 	case accepted != nil && !accepted.ProvePersonalLogin(p.Extra):
-		return "You cannot vote, because your login does not prove that you signed in personally. " +
-			"It lacks " + accepted.DescribeAccepted() + ". Ask the platform team (docs/security/authentication.md)"
+		return "You cannot vote, because your credentials do not prove that you signed in personally. They " +
+			"lack " + accepted.DescribeAccepted() + ". Ask the platform team (docs/security/authentication.md)"
 	}
 	return ""
 }

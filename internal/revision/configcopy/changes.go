@@ -25,8 +25,8 @@ type Change struct {
 	PreviousSelector string `json:"previousSelector,omitempty"`
 	// Backup has the earlier changes, if this change created the object from a backup. The webhook has not verified them.
 	Backup []Change `json:"backup,omitempty"`
-	// Rotation is true if the change needs no approval, so nobody counts as its author. MarkRotations sets this
-	// field, and no receipt contains it.
+	// Rotation is true if the change needs no approval, so it has no author. MarkRotations sets this
+	// field, and no signature covers it.
 	Rotation bool `json:"-"`
 }
 
@@ -38,8 +38,9 @@ func (c Change) sentBy() string {
 	return c.Authors[0]
 }
 
-// WithBackup gives a restored object its earlier authors. A backup tool creates each object again, and so becomes its only author.
-// The changes in the backup replace that first change if the tool is one of the trusted restorers. Anybody else could have invented them.
+// WithBackup gives a restored object its earlier authors. A backup tool recreates each object, and so becomes its only author.
+// The changes in the backup replace that first change if the tool is one of the trusted restorers. Any other client could have invented
+// them.
 //
 //guard:i6
 func WithBackup(changes []Change, restorers []string) []Change {
@@ -70,7 +71,7 @@ func (h Hasher) ChangedKeys(oldSecret, newSecret *corev1.Secret) (keys []string,
 // is false if one of these users is unknown.
 //
 // For example, ann changed the data to the hash A, then bob to B, and then eve to C. The authors since A are bob and eve.
-// If no change has the hash, the webhook has missed a change, and somebody may have restored older data since.
+// If no change has the hash, the webhook has missed a change, and older data may have been restored since.
 // Then all three users count, and known is false.
 //
 //guard:i6

@@ -1,16 +1,16 @@
 // Copyright The Countersign Authors.
 // SPDX-License-Identifier: Apache-2.0
 
-// Package configcopy makes a Pod template use copies of its ConfigMaps and Secrets. If approved Pods used the
-// originals, anybody could change their configuration without an approval. So each revision gets immutable
-// copies:
+// Package configcopy rewrites a Pod template to use snapshots of its ConfigMaps and Secrets. If approved Pods used the
+// originals, any user with write access could change their configuration without an approval. So each revision gets
+// immutable snapshots:
 //
 //	sources, live := configcopy.Split(spec)                       // what does the template use?
-//	copies, missing := configcopy.Resolve(owner, sources, found)  // which copies does it need?
-//	configcopy.Rewrite(&template, copies)                         // use the copies instead
+//	copies, missing := configcopy.Resolve(owner, sources, found)  // which snapshots does it need?
+//	configcopy.Rewrite(&template, copies)                         // use the snapshots instead
 //
-// Some Secrets have to change without a release, such as a certificate that a program renews. If people approved
-// a Secret as rotating, its copy takes over the values that a trusted program wrote, and the revision stays the
+// Some Secrets have to change without a release, such as a certificate that cert-manager renews. If a Secret was
+// approved as rotating, its snapshot receives the values that trusted automation wrote, and the revision stays the
 // same. The type Secrets decides which values these are.
 //
 // The package covers all references that give a container its environment or files: env, envFrom, and the

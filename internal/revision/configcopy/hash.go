@@ -55,7 +55,7 @@ func (h Hasher) ConfigMap(c *corev1.ConfigMap) string {
 }
 
 // ErrNoKey means that the operator has no key to hash Secrets. It does not hash them without a
-// key, because somebody could then guess a Secret and compare the hash.
+// key, because an attacker could then guess a Secret and compare the hash.
 type ErrNoKey struct{}
 
 func (ErrNoKey) Error() string {
@@ -63,7 +63,7 @@ func (ErrNoKey) Error() string {
 }
 
 // Secret returns the keyed hash of the data of a Secret. In another namespace, the same data has another
-// hash, so that nobody can use their own Secrets to guess those of others.
+// hash, so that a tenant cannot use its own Secrets to guess those of other tenants.
 //
 //guard:i8
 func (h Hasher) Secret(s *corev1.Secret) (string, error) {
@@ -92,8 +92,8 @@ func (h Hasher) Of(object any) (string, error) {
 	return "", fmt.Errorf("a %T is neither a ConfigMap nor a Secret", object)
 }
 
-// ForReceipt returns what a receipt contains instead of a hash. Everybody who can connect to the webhook can get
-// a receipt for any data. Without the key, they cannot compare it with the hash in the status of a Release.
+// ForReceipt returns what a signed receipt contains instead of a hash. Any client that can connect to the webhook can obtain a
+// signature for any data. Without the key, they cannot compare it with the hash in the status of a Release.
 //
 //guard:i8
 func (h Hasher) ForReceipt(dataHash string) string {
@@ -119,7 +119,7 @@ const (
 	copyDigits    = 32
 )
 
-// IsCopyName reports whether a name has the format of a Release's copies.
+// IsCopyName reports whether a name has the format of a Release's snapshots.
 func IsCopyName(release, name string) bool {
 	name, hasSuffix := strings.CutSuffix(name, copySuffix)
 	sourceAndHash, hasPrefix := strings.CutPrefix(name, release+"-")
@@ -132,13 +132,12 @@ func IsCopyName(release, name string) bool {
 }
 
 // copySuffix ends the name of every copy. A kubelet never reads an immutable object again while a Pod on the node
-// uses an object with its name, so it would keep the data of an object that somebody created first. That is why the
+// uses an object with its name, so it would keep the data of an object that another client created first. That is why the
 // policy config-stays-as-approved allows only the operator to use such a name.
 const copySuffix = ".countersign-copy"
 
-// CopyName returns the name of a copy. It depends on the data, so changed data gets a new copy.
-// It also depends on the UID of the Release, so a new Release never collides with copies of a
-// deleted one.
+// CopyName returns the name of a snapshot. It depends on the data, so changed data gets a new snapshot.
+// It also depends on the UID of the Release, so a new Release never collides with snapshots of a deleted one.
 func CopyName(owner Owner, source v1alpha2.ConfigRef, dataHash string) string {
 	sum := sha256.New()
 	for _, part := range []string{kindCopy, owner.Namespace, owner.Name, owner.UID, string(source.Kind), source.Name, dataHash} {

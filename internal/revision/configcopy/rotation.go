@@ -20,7 +20,7 @@ type Secrets struct {
 	Originals, Copies map[string]Secret
 }
 
-// Secret describes an original or a copy.
+// Secret describes an original or a snapshot.
 type Secret struct {
 	// Hash is the hash of its current data.
 	Hash string
@@ -28,13 +28,13 @@ type Secret struct {
 	Values Values
 	// Managed is true if an original has the marks of cert-manager or External Secrets.
 	Managed bool
-	// Seal is that of a rotating copy.
+	// Seal is that of a rotating snapshot.
 	Seal Seal
 }
 
 // Managed reports whether a Secret has a label or annotation of cert-manager or External Secrets. Until the webhook has
-// seen a rotation, nothing else shows that a program rotates the Secret. Anybody can write these marks, so the operator
-// only proposes that the copy rotates, and people approve that.
+// seen a rotation, nothing else shows that a controller rotates the Secret. Any user can write these markers, so the operator
+// only proposes a rotating snapshot, and the proposal needs approval.
 func Managed(s *corev1.Secret) bool {
 	return s.Annotations["cert-manager.io/certificate-name"] != "" ||
 		s.Annotations["reconcile.external-secrets.io/data-hash"] != "" ||
@@ -53,7 +53,8 @@ func (s Secrets) findValidCopy(c v1alpha2.ConfigSnapshot) (copied Secret, valid 
 	return copied, exists && c.Kind == v1alpha2.Secret && copied.Hash == c.Hash
 }
 
-// Difference compares a copy with its original. known is false if the copy is not valid, or if the keys of either Secret are unknown.
+// Difference compares a snapshot with its original. known is false if the snapshot is not valid, or if the keys of either Secret are
+// unknown.
 //
 //guard:i1
 func (s Secrets) Difference(c v1alpha2.ConfigSnapshot) (d Difference, known bool) {
@@ -68,7 +69,7 @@ func (s Secrets) Difference(c v1alpha2.ConfigSnapshot) (d Difference, known bool
 	return Compare(copied.Values, original.Values, s.Rotators), true
 }
 
-// Outdated reports whether a copy has values that its original no longer has, and that need an approval.
+// Outdated reports whether a snapshot has values that its original no longer has, and that need an approval.
 func (s Secrets) Outdated(c v1alpha2.ConfigSnapshot) bool {
 	if d, known := s.Difference(c); known {
 		return len(d.Changed) > 0
@@ -77,7 +78,7 @@ func (s Secrets) Outdated(c v1alpha2.ConfigSnapshot) bool {
 	return c.Kind == v1alpha2.Secret && exists && !c.Absent && original.Hash != s.Synced(c)
 }
 
-// Synced returns the hash of the last data of the original that a copy has taken completely.
+// Synced returns the hash of the last data of the original that a snapshot has taken completely.
 func (s Secrets) Synced(c v1alpha2.ConfigSnapshot) string {
 	if copied, valid := s.findValidCopy(c); valid && c.Rotates {
 		return copied.Seal.Synced
@@ -96,8 +97,8 @@ func (s Secrets) followsOriginal(c v1alpha2.ConfigSnapshot) bool {
 	return known && !d.NeedsApproval()
 }
 
-// KeepRotatingCopies prevents a rotation from causing a new revision. Resolve returns a new copy for each change of an original.
-// If only rotations have changed the original, Keep replaces the new copy by the rotating copy of an earlier revision.
+// KeepRotatingCopies prevents a rotation from causing a new revision. Resolve returns a new snapshot for each change of an original.
+// If only rotations have changed the original, Keep replaces the new snapshot by the rotating snapshot of an earlier revision.
 func (s Secrets) KeepRotatingCopies(copies, earlier []v1alpha2.ConfigSnapshot) []v1alpha2.ConfigSnapshot {
 	copies = slices.Clone(copies)
 	for i, c := range copies {
@@ -112,7 +113,7 @@ func (s Secrets) KeepRotatingCopies(copies, earlier []v1alpha2.ConfigSnapshot) [
 	return copies
 }
 
-// ProposeRotation makes the copies of a new revision rotate, if a trusted program writes their original.
+// ProposeRotation makes a new revision's snapshots rotate if trusted automation writes their original.
 func (s Secrets) ProposeRotation(owner Owner, copies []v1alpha2.ConfigSnapshot) []v1alpha2.ConfigSnapshot {
 	copies = slices.Clone(copies)
 	for i, c := range copies {
@@ -133,7 +134,7 @@ func (s Secrets) ProposeRotation(owner Owner, copies []v1alpha2.ConfigSnapshot) 
 	return copies
 }
 
-// shouldRotate reports whether a trusted program has written a value of a Secret, or probably will.
+// shouldRotate reports whether trusted automation has written a value of a Secret, or probably will.
 func (s Secrets) shouldRotate(original Secret) bool {
 	for _, v := range original.Values {
 		if slices.Contains(s.Rotators, v.Writer) {
@@ -143,7 +144,7 @@ func (s Secrets) shouldRotate(original Secret) bool {
 	return original.Managed && original.Values != nil && len(s.Rotators) > 0
 }
 
-// MarkRotations marks the changes in which a trusted program only changed values.
+// MarkRotations marks the changes in which trusted automation only changed values.
 //
 //guard:i6
 func (s Secrets) MarkRotations(changes []Change) []Change {

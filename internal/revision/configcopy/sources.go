@@ -96,7 +96,7 @@ func (set sourceSet) addTemplate(template resolved.PodTemplate) {
 	})
 }
 
-// Split returns the objects that the templates of a spec use. The operator copies some, and Pods
+// Split returns the objects that the templates of a spec use. The operator snapshots some, and Pods
 // use the others directly.
 func Split(spec resolved.Spec) (copied []Source, live []v1alpha2.ConfigRef) {
 	for _, s := range sourcesOfSpec(spec) {
@@ -135,10 +135,10 @@ type Found struct {
 	Keys map[string]bool
 }
 
-// Owner is the Release that owns the copies.
+// Owner is the Release that owns the snapshots.
 type Owner struct{ Namespace, Name, UID string }
 
-// Resolve returns the copies that the sources need. If people have to fix something first,
+// Resolve returns the snapshots that the sources need. If a user has to fix something first,
 // missing contains a message for each problem. A source without an entry in found counts as
 // missing.
 func Resolve(owner Owner, sources []Source, found map[v1alpha2.ConfigRef]Found) (copies []v1alpha2.ConfigSnapshot, missing []string) {
@@ -164,15 +164,16 @@ func Resolve(owner Owner, sources []Source, found map[v1alpha2.ConfigRef]Found) 
 func (s Source) findProblem(namespace string, original Found) string {
 	kind := strings.ToLower(string(s.Kind))
 	// A starting Pod can create a Secret through the Secrets Store CSI driver.
-	liveAdvice := fmt.Sprintf("If a step or a starting Pod creates it, add {kind: %s, name: %s} to spec.config.live", s.Kind, s.Name)
+	liveAdvice := fmt.Sprintf("If a Job or a starting Pod creates it, add {kind: %s, name: %s} to spec.config.live", s.Kind, s.Name)
 	switch {
 	case original.Denied != "":
-		return fmt.Sprintf("The operator cannot read %s %s, which the template uses: %s. "+
-			"Allow it to, or add the object to spec.config.live",
+		return fmt.Sprintf("The operator cannot read %s %s, which the template uses: "+
+			"%s. Grant access, or add the object to spec.config.live",
 			s.Kind, s.Name, original.Denied)
 	case !original.Exists && s.IsRequiredByHook:
-		return fmt.Sprintf("%s %s does not exist, but %s needs it. %s. "+
-			"If it is a hook too, the tool has deleted it early: run the upgrade or the sync again", s.Kind, s.Name, s.Required, liveAdvice)
+		return fmt.Sprintf("%s %s does not exist, but %s needs it. "+
+			"%s. "+
+			"If it is a hook too, the deployment tool deleted it early: rerun the upgrade or sync", s.Kind, s.Name, s.Required, liveAdvice)
 	case !original.Exists && s.Required != "":
 		return fmt.Sprintf("%s %s does not exist, but %s needs it. %s. "+
 			"Otherwise set optional: true there, or create it: kubectl create %s %s -n %s",
@@ -198,7 +199,7 @@ func createSubcommand(kind string) string {
 	return kind
 }
 
-// Rewrite makes a template use the copies. It does not change references without a copy.
+// Rewrite makes a template use the snapshots. It does not change references without a snapshot.
 func Rewrite(template *corev1.PodTemplateSpec, copies []v1alpha2.ConfigSnapshot) {
 	visitReferences(&template.Spec, "", func(ref reference) {
 		for _, c := range copies {

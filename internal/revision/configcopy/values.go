@@ -69,8 +69,8 @@ func (h Hasher) keyedHash(parts ...string) []byte {
 	return sum.Sum(nil)
 }
 
-// Fingerprints returns a short hash of each value that people may see. It includes the name of the Secret, so nobody can
-// test a guess with a Secret of their own.
+// Fingerprints returns a short hash of each value that is safe to display. It includes the name of the Secret, so an attacker
+// cannot test a guess with a Secret of their own.
 func (v Values) Fingerprints(secret string) map[string]string {
 	hashes := make(map[string]string, len(v))
 	for key, value := range v {
@@ -80,9 +80,9 @@ func (v Values) Fingerprints(secret string) map[string]string {
 	return hashes
 }
 
-// Difference names the keys in which a Secret differs from a copy, sorted.
+// Difference names the keys in which a Secret differs from a snapshot, sorted.
 type Difference struct {
-	// Rotated are the keys whose values the copy can take without an approval.
+	// Rotated are the keys whose values the snapshot can take without an approval.
 	Rotated []string
 	// Changed, Added and Removed need an approval.
 	Changed, Added, Removed []string
@@ -91,9 +91,9 @@ type Difference struct {
 // NeedsApproval reports whether anything but a rotation has changed the Secret.
 func (d Difference) NeedsApproval() bool { return len(d.Changed)+len(d.Added)+len(d.Removed) > 0 }
 
-// Compare compares a Secret with a copy. It judges each key by its own last writer.
+// Compare compares a Secret with a snapshot. It judges each key by its own last writer.
 //
-// For example, a person changes the key password, and then a trusted program changes the key token. Although the program
+// For example, a user changes the key password, and then a trusted controller changes the key token. Although the controller
 // was the last to write the Secret, only token is Rotated. password is Changed, and needs an approval.
 //
 //guard:i1
@@ -127,24 +127,24 @@ func Compare(copied, original Values, rotators []string) (d Difference) {
 	return d
 }
 
-// Seal says where the data of a rotating copy comes from. Both fields are hashes of the original's data.
+// Seal says where the data of a rotating snapshot comes from. Both fields are hashes of the original's data.
 type Seal struct {
-	// Approved is the data that the copy was created with.
+	// Approved is the data that the snapshot was created with.
 	Approved string
-	// Synced is the last data that the copy has taken completely.
+	// Synced is the last data that the snapshot has taken completely.
 	Synced string
 }
 
-// Sign returns the value of RotationAnnotation for a copy with its current data.
+// Sign returns the value of RotationAnnotation for a snapshot with its current data.
 func (h Hasher) Sign(copied *corev1.Secret, seal Seal) (string, error) {
 	dataHash, err := h.Secret(copied)
 	signature := h.keyedHash(kindSeal, copied.Name, seal.Approved, seal.Synced, dataHash)
 	return seal.Approved + " " + seal.Synced + " " + hex.EncodeToString(signature), err
 }
 
-// SealOf reads the Seal in the annotation of a copy. The signature is valid only if the operator wrote exactly this data
-// with this key. Otherwise, both fields of the result are the hash of the current data. So a copy from a backup still
-// rotates, and a copy that somebody has changed matches no revision.
+// SealOf reads the Seal in the annotation of a snapshot. The signature is valid only if the operator wrote exactly this data
+// with this key. Otherwise, both fields of the result are the hash of the current data. So a snapshot from a backup still
+// rotates, and a modified snapshot matches no revision.
 //
 //guard:i1
 func (h Hasher) SealOf(copied *corev1.Secret) Seal {

@@ -21,7 +21,7 @@ const maxInteger = 1<<53 - 1
 // with sorted members and one format for numbers and strings.
 //
 // It returns an error if different values would have the same text. Integers beyond 2^53-1 lose
-// their last digits, and invalid UTF-8 becomes U+FFFD. It also refuses values without JSON, such as
+// their last digits, and invalid UTF-8 becomes U+FFFD. It also rejects values without JSON, such as
 // NaN, and duplicate members.
 func Canonical(v any) ([]byte, error) {
 	raw, err := json.Marshal(v)
@@ -41,7 +41,7 @@ func Canonical(v any) ([]byte, error) {
 	return canonical, nil
 }
 
-// checkLossless refuses a JSON text that could stand for several different values. Canonical also calls it before
+// checkLossless rejects a JSON text that could stand for several different values. Canonical also calls it before
 // jcs.Transform, because that function rounds long integers.
 func checkLossless(raw []byte) error {
 	for i := 0; i < len(raw); {
@@ -77,7 +77,7 @@ func endOfString(raw []byte, start int) (int, error) {
 			return i + 1, nil
 		case '\\':
 			if bytes.HasPrefix(raw[i+1:], []byte("ufffd")) {
-				return 0, errors.New("a text is not UTF-8; write it in UTF-8")
+				return 0, errors.New("a string is not valid UTF-8; encode it as UTF-8")
 			}
 			i++
 		}
@@ -85,7 +85,7 @@ func endOfString(raw []byte, start int) (int, error) {
 	return len(raw), nil
 }
 
-// checkExactNumber refuses integers that a JSON number cannot represent exactly.
+// checkExactNumber rejects integers that a JSON number cannot represent exactly.
 func checkExactNumber(number string) error {
 	if bytes.ContainsAny([]byte(number), ".eE") {
 		return nil

@@ -27,10 +27,11 @@ const (
 )
 
 // shortDigits is the length of the hash of a spec or revision. It is short enough for a label, and long enough that
-// nobody can find two specs with the same hash.
+// finding two specs with the same hash is infeasible.
 const shortDigits = 32
 
-// OfContent returns the digest that people vote on, for the output of Content. It is "sha256:" and 64 lower-case hex digits.
+// OfContent returns the digest that approvers approve or reject, for the output of Content. It is "sha256:" and 64 lower-case
+// hex digits.
 func OfContent(content string) string {
 	sum := sha256.Sum256([]byte(content))
 	return "sha256:" + hex.EncodeToString(sum[:])
@@ -49,7 +50,7 @@ func SpecHash(spec v1alpha2.ReleaseSpec) (string, error) {
 	return hex.EncodeToString(sum)[:shortDigits], nil
 }
 
-// OfCandidate returns the digest that people can vote on, or an empty string. It compares the hash
+// OfCandidate returns the digest that is open for approval or rejection, or an empty string. It compares the hash
 // of the spec and not its generation, because autoscalers increase that, too.
 //
 //guard:i6
@@ -64,7 +65,7 @@ func OfCandidate(rel *v1alpha2.Release) string {
 	return c.Digest
 }
 
-// Rejectable returns the digest that people can reject, or an empty string. Unlike OfCandidate, it ignores the
+// Rejectable returns the digest that approvers can reject, or an empty string. Unlike OfCandidate, it ignores the
 // spec. Otherwise an author could apply a faulty spec to prevent all vetoes, and restore the spec of the candidate later.
 func Rejectable(rel *v1alpha2.Release) string {
 	if c := rel.Status.Candidate; c != nil {
@@ -86,7 +87,7 @@ func TemplateHash(template corev1.PodTemplateSpec) (string, error) {
 	return "sha256:" + hex.EncodeToString(sum), nil
 }
 
-// ApprovedSpec returns a spec without the fields that people can change without an approval.
+// ApprovedSpec returns a spec without the fields that users can change without an approval.
 func ApprovedSpec(spec v1alpha2.ReleaseSpec) v1alpha2.ReleaseSpec {
 	spec.Replicas = nil
 	spec.PreviewReplicas = nil
@@ -109,7 +110,7 @@ var routingLabels = []string{
 
 // ApprovedTemplate returns the fields of a template that approvals cover, which are the same for both colors. It
 // removes the labels and annotations of the operator. An annotation that should be a number or a hash stays if it has
-// any other value, because somebody could use that value to pass unapproved data to a Pod.
+// any other value, because an author could use that value to pass unapproved data to a Pod.
 //
 //guard:i1
 func ApprovedTemplate(template corev1.PodTemplateSpec) corev1.PodTemplateSpec {

@@ -3,12 +3,12 @@
 
 // Package digest defines which fields of a spec, a Pod template and a Service an approval covers, and hashes
 // them. It hashes canonical JSON (RFC 8785), so the order of fields makes no difference. Package revision uses
-// it to compute the digest that people vote on.
+// it to compute the digest that approvers approve or reject.
 //
 // An approval covers every field, also one that is added to the API later, except these:
 //
 //   - spec.replicas, spec.previewReplicas, spec.abortScaleDownDelaySeconds and spec.paused, the replicas
-//     of a workload, and suspend of a CronJob. People can change them at any time.
+//     of a workload, and suspend of a CronJob. Users can change them at any time.
 //   - The labels that the operator adds to a template, because they differ between the colors:
 //     countersign.dev/release, countersign.dev/workload, countersign.dev/color, countersign.dev/revision and countersign.dev/routable.
 //     The same goes for the changes of package placement.

@@ -31,7 +31,7 @@ func PortsHash(ports []corev1.ServicePort) string {
 	return hex.EncodeToString(sum[:8])
 }
 
-// WorkloadHash returns a hash of a workload as people wrote it, with 32 lower-case hex digits.
+// WorkloadHash returns a hash of a workload as written, with 32 lower-case hex digits.
 //
 //guard:i1
 func WorkloadHash(content v1alpha2.Workload) (string, error) {

@@ -10,7 +10,7 @@ import (
 	"github.com/countersign/countersign/api/v1alpha2"
 )
 
-// SourceHash identifies the content of a Deployment or CronJob (resolved.ContentOf) in the receipts of its authors. It
+// SourceHash identifies the content of a Deployment or CronJob (resolved.ContentOf) in the signatures of its authors. It
 // begins with the hash of the Pod template alone, because that is all that a ReplicaSet can be compared with.
 //
 //guard:i6

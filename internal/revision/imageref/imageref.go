@@ -1,13 +1,13 @@
 // Copyright The Countersign Authors.
 // SPDX-License-Identifier: Apache-2.0
 
-// Package imageref reads the references to images in Pod templates, and adds digests to their tags. Somebody can point a tag to
-// other code after the approval, so people approve the digest that the tag had:
+// Package imageref parses the image references in Pod templates, and pins their tags to digests. A tag can be moved to other code
+// after the approval, so an approval covers the digest that the tag resolved to:
 //
 //	imageref.MovingTags(spec, nil)                       // [shop:v2]
 //	imageref.Pin("shop:v2", "example.com/shop@sha256:…") // shop:v2@sha256:…
 //
-// Package pin finds out which digest a tag has.
+// Package pin resolves a tag to its digest.
 package imageref
 
 import (
@@ -21,8 +21,8 @@ import (
 	"k8s.io/utils/lru"
 )
 
-// Unpinned returns a message for each image without a digest, including the images of in-place workloads, steps and checks.
-// Somebody could point the tag of such an image to other code after the approval.
+// Unpinned returns a message for each image without a digest, including the images of in-place workloads, pre-promotion Jobs
+// and checks. The tag of such an image could be moved to other code after the approval.
 //
 //guard:i1
 func Unpinned(spec resolved.Spec) (problems []string) {
@@ -211,8 +211,8 @@ func Contains(images []string, image string) bool {
 	})
 }
 
-// All returns all images of a spec, sorted: those of the template, the parts, the steps and the checks. pinned are
-// the tags that the operator has resolved.
+// All returns all images of a spec, sorted: those of the template, the workloads, the pre-promotion Jobs and the
+// checks. pinned are the tags that the operator has resolved.
 //
 //guard:i6
 func All(spec resolved.Spec, pinned []string) (images []string) {

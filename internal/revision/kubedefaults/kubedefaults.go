@@ -1,7 +1,7 @@
 // Copyright The Countersign Authors.
 // SPDX-License-Identifier: Apache-2.0
 
-// Package kubedefaults has the one table of the values that the API server fills into a workload. It has two uses:
+// Package kubedefaults is the single table of the defaults that the API server sets on a workload. It has two uses:
 //
 //	Remove  makes a manifest in Git equal to the object that the API server has made of it, so an attestation covers both
 //	Hidden  says which fields approvers need not read

@@ -1,8 +1,8 @@
 // Copyright The Countersign Authors.
 // SPDX-License-Identifier: Apache-2.0
 
-// Package pin finds the image behind a tag without running it. Somebody can move a tag such as shop:v2 after the approval, so people
-// approve its digest. The operator has no credentials for registries, but the nodes have. So it creates a Pod whose command cannot
+// Package pin resolves an image tag to its digest without running the image. A tag such as shop:v2 can be moved after the approval, so
+// an approval covers its digest. The operator has no registry credentials, but the nodes do. So it creates a Pod whose command cannot
 // exist. The kubelet pulls the image, fails to start the container, and still reports the digest:
 //
 //	containers:
@@ -10,7 +10,7 @@
 //
 // The container runtime mounts /dev itself, so no image can supply that path, unless the container is privileged. The Pod gets no
 // privilege, token, volume or variable.
-// The webhook removes what other admission controllers inject, and the admission policy pods-run-as-approved refuses the Pod
+// The webhook removes what other admission controllers inject, and the admission policy pods-run-as-approved denies the Pod
 // if any other command remains.
 package pin
 
@@ -78,7 +78,7 @@ func withoutProgram(c corev1.Container, os *corev1.PodOS) corev1.Container {
 //guard:i21
 func withoutPrivileges(asked *corev1.SecurityContext, os *corev1.PodOS) *corev1.SecurityContext {
 	asked = cmp.Or(asked, &corev1.SecurityContext{})
-	if os != nil && os.Name == corev1.Windows { // Kubernetes refuses the fields of Linux there
+	if os != nil && os.Name == corev1.Windows { // Kubernetes rejects Linux-only fields there
 		return &corev1.SecurityContext{RunAsNonRoot: asked.RunAsNonRoot}
 	}
 	return &corev1.SecurityContext{

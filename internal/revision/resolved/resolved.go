@@ -3,7 +3,7 @@
 
 // Package resolved joins the spec of a Release with the objects that the spec names.
 //
-// A v1alpha2.ReleaseSpec is always what people wrote. It rarely has a Pod template, because most Releases name
+// A v1alpha2.ReleaseSpec is always what the user wrote. It rarely has a Pod template, because most Releases name
 // their Deployments and CronJobs in spec.workloads, and their checks in CheckTemplates. So code that needs a Pod
 // template or a check takes a Spec of this package:
 //
@@ -30,8 +30,8 @@ import (
 // Spec is the spec of a Release with the content of the objects that it names. It shares its memory with that spec and
 // with these objects, so copy a template before you change it.
 type Spec struct {
-	// Written is the spec that people wrote, without what belongs to Absent workloads. Read its Services and settings here. For its Pod
-	// templates, steps, checks and replicas, use the other fields and methods.
+	// Written is the spec as written, without what belongs to Absent workloads. Read its Services and settings here. For its Pod
+	// templates, pre-promotion Jobs, checks and replicas, use the other fields and methods.
 	Written v1alpha2.ReleaseSpec
 	// Workloads are in the order of Release.Workloads.
 	Workloads []Workload
@@ -41,7 +41,7 @@ type Spec struct {
 	ListedServices []v1alpha2.ServiceRef
 	// Checks have the content of their CheckTemplates. A check with readinessProbe has a request only if the Pods have no probe.
 	Checks *v1alpha2.Checks
-	// Hooks has the content of the hook Jobs that steps name, by the name in their jobRef.
+	// Hooks has the content of the hook Jobs that spec.prePromotionJobs references, by the name in their jobRef.
 	Hooks map[string]v1alpha2.JobSpec
 	// SourceDeadlineSeconds is the longest progressDeadlineSeconds of the team's Deployments. The operator does not use it.
 	SourceDeadlineSeconds int32
@@ -146,8 +146,8 @@ func (o Objects) resolve(declared v1alpha2.WorkloadSpec, inline corev1.PodTempla
 	return workload
 }
 
-// WithHooks returns a copy of the Spec with other hook Jobs. A check that names a hook gets that Job. Like a step, such a
-// check is left out until its hook has arrived.
+// WithHooks returns a copy of the Spec with other hook Jobs. A check that names a hook gets that Job. Like a pre-promotion
+// Job, such a check is left out until its hook has been applied.
 //
 //guard:i8
 func (s Spec) WithHooks(hooks map[string]v1alpha2.JobSpec) Spec {
@@ -182,7 +182,7 @@ func (s Spec) TestedPod(check v1alpha2.Check) corev1.PodSpec {
 	return ptr.Deref(s.Target(check.Workload), Workload{}).Template.Spec
 }
 
-// Target returns the Deployment that a check or step names, or nil. An empty name stands for the first Deployment.
+// Target returns the Deployment that a check or pre-promotion Job names, or nil. An empty name stands for the first Deployment.
 func (s Spec) Target(name string) *Workload {
 	for i := range s.Workloads {
 		if workload := &s.Workloads[i]; workload.Kind == v1alpha2.Deployment && (name == "" || name == workload.Name) {
@@ -232,7 +232,7 @@ func (s Spec) Workload(name string) *Workload {
 	return &s.Workloads[i]
 }
 
-// Contents returns what people approve of each workload.
+// Contents returns the content of each workload that an approval covers.
 func (s Spec) Contents() (contents []v1alpha2.Workload) {
 	contents = slices.Grow(contents, len(s.Workloads))
 	for i := range s.Workloads {
@@ -246,8 +246,8 @@ func (s Spec) BlueGreen() []Workload {
 	return slices.DeleteFunc(slices.Clone(s.Workloads), func(w Workload) bool { return w.Strategy != v1alpha2.BlueGreen })
 }
 
-// Steps returns the steps that run. A step that names a hook has the Pod template of that Job, and those of its limits that the step
-// does not set. The result lacks a step whose hook has not arrived, because a first installation runs no pre-upgrade hook either.
+// Steps returns the pre-promotion Jobs that run. A Job that references a hook inherits the hook's Pod template, and any limits that it does
+// not set itself. The result omits one whose hook has not been applied, because a first installation runs no pre-upgrade hook either.
 //
 //guard:i20
 func (s Spec) Steps() (steps []v1alpha2.PrePromotionJob) {

@@ -14,17 +14,17 @@ import (
 // PodTemplate is a Pod template of a Spec.
 type PodTemplate struct {
 	corev1.PodTemplateSpec
-	// Path tells people where they wrote the template, such as "Deployment shop: spec.template" or
+	// Path is the template's location in the manifests, such as "Deployment shop: spec.template" or
 	// "spec.prePromotionJobs[name=migrate].job.template".
 	Path string
-	// Workload is the workload that has the template. It is nil for the Job of a step or of a check.
+	// Workload is the workload that has the template. It is nil for a pre-promotion Job or a check Job.
 	Workload *Workload
-	// IsHook is true for the template of a hook Job that a step names.
+	// IsHook is true for the template of a hook Job that a pre-promotion Job references.
 	IsHook bool
 }
 
-// PodTemplates returns the Pod templates of the workloads, of the steps and of the checks, in this order. It leaves out
-// Unread workloads. It also leaves out the invalid template of a Job, which package speccheck reports.
+// PodTemplates returns the Pod templates of the workloads, of the pre-promotion Jobs and of the checks, in this order. It
+// leaves out Unread workloads. It also leaves out the invalid template of a Job, which package speccheck reports.
 //
 //guard:i1
 func (s Spec) PodTemplates() iter.Seq[PodTemplate] {
@@ -57,7 +57,7 @@ func (s Spec) PodTemplates() iter.Seq[PodTemplate] {
 	}
 }
 
-// SpecPath tells people where they wrote the workload. It is "spec" for the Release itself, and otherwise
+// SpecPath returns the workload's location in the manifests. It is "spec" for the Release itself, and otherwise
 // like "Deployment shop: spec".
 func (w *Workload) SpecPath() string {
 	if w.Source == "" {
@@ -66,7 +66,7 @@ func (w *Workload) SpecPath() string {
 	return string(w.Kind) + " " + w.Source + ": spec"
 }
 
-// TemplatePath tells people where they wrote the Pod template of the workload.
+// TemplatePath returns the location of the workload's Pod template in the manifests.
 func (w *Workload) TemplatePath() string {
 	if w.Kind == v1alpha2.CronJobKind {
 		return w.SpecPath() + ".jobTemplate.spec.template"
@@ -74,7 +74,7 @@ func (w *Workload) TemplatePath() string {
 	return w.SpecPath() + ".template"
 }
 
-// StepTemplatePath tells people where they wrote the Pod template of a step that is no command.
+// StepTemplatePath returns the location of the Pod template of a pre-promotion Job that is not just a command.
 func StepTemplatePath(step *v1alpha2.PrePromotionJob) string {
 	if step.JobRef != nil {
 		return "Job " + step.JobRef.Name + ": spec.template"

@@ -20,7 +20,7 @@ import (
 // maxHookBytes limits the Pod template of a hook that a check names, because the status has the checks of several revisions.
 const maxHookBytes = 32 << 10
 
-// maxStoredCheckBytes limits spec.checks.postPromotion as the status stores it. A rollback needs room for three copies.
+// maxStoredCheckBytes limits spec.checks.postPromotion as the status stores it. A rollback needs space for three copies.
 const maxStoredCheckBytes = 256 << 10
 
 // storedBytes returns the size of checks in status.internal.state. That is JSON within a string, so escapes are doubled.
@@ -41,7 +41,7 @@ func checksProblems(spec resolved.Spec) (problems []string) {
 	)
 	if count := len(spec.Written.HookUses()); count > v1alpha2.MaxHooks {
 		problems = append(problems,
-			fmt.Sprintf("%d steps and checks name a hook; combine some, because the limit is %d", count, v1alpha2.MaxHooks))
+			fmt.Sprintf("%d Jobs and checks reference a hook; combine some, because the limit is %d", count, v1alpha2.MaxHooks))
 	}
 	if size := storedBytes(spec.Checks.PostPromotion); size > maxStoredCheckBytes {
 		problems = append(problems, fmt.Sprintf(
@@ -149,7 +149,7 @@ func checkProblems(field string, c v1alpha2.Check, pod corev1.PodSpec) []string 
 		problems = append(problems, queryProblems(field+".prometheus.dataQuery", c.Prometheus.DataQuery)...)
 	}
 	if c.API != nil && c.API.Uses(v1alpha2.QueryTicket) {
-		problems = append(problems, field+" uses a CheckTemplate that asks about tickets, which only a precondition of a policy can do; "+
+		problems = append(problems, field+" uses a CheckTemplate that queries tickets, which only a precondition of a policy can do; "+
 			"remove the check")
 	}
 	if c.Job != nil {

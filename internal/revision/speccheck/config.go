@@ -12,7 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation"
 )
 
-// MaxCopies is the maximum number of copies in the status of a Release.
+// MaxCopies is the maximum number of snapshots in the status of a Release.
 const MaxCopies = 64
 
 // configProblems returns the mistakes in the references to ConfigMaps and Secrets, and in spec.config.live.
@@ -20,8 +20,8 @@ func configProblems(spec resolved.Spec) (problems []string) {
 	copied, live := configcopy.Split(spec)
 	if len(copied) > MaxCopies {
 		problems = append(problems, fmt.Sprintf(
-			"the workloads, steps and checks use %d ConfigMaps and Secrets, but the operator can copy only %d; "+
-				"combine some of them, or add some to spec.config.live",
+			"the workloads, Jobs and checks use %d ConfigMaps and Secrets, but the operator can snapshot only %d; combine some of "+
+				"them, or add some to spec.config.live",
 			len(copied), MaxCopies))
 	}
 
@@ -32,7 +32,7 @@ func configProblems(spec resolved.Spec) (problems []string) {
 	for _, ref := range used {
 		if len(validation.IsDNS1123Subdomain(ref.Name)) > 0 {
 			problems = append(problems, fmt.Sprintf(
-				"a workload, step or check uses %s %q, which is not a valid name; write lowercase letters, digits, - and .",
+				"a workload, Job or check uses %s %q, which is not a valid name; write lowercase letters, digits, - and .",
 				ref.Kind, ref.Name))
 		}
 	}
@@ -44,7 +44,7 @@ func configProblems(spec resolved.Spec) (problems []string) {
 	for _, ref := range spec.Written.Config.Live {
 		if !slices.Contains(live, ref) {
 			problems = append(problems, fmt.Sprintf(
-				"spec.config.live names %s %s, but no workload, step or check uses it; remove it", ref.Kind, ref.Name))
+				"spec.config.live names %s %s, but no workload, Job or check uses it; remove it", ref.Kind, ref.Name))
 		}
 	}
 	return problems

@@ -16,7 +16,7 @@ import (
 // InsecurePods returns a message for each Pod template that violates a Pod Security Standard.
 // level is baseline or restricted. Kubernetes applies the same rules in a namespace that
 // enforces the level. The operator needs its own check, because the Pods of a candidate and of
-// its Jobs start before anybody approves them.
+// its Jobs start before any approval.
 func InsecurePods(spec resolved.Spec, level string) (problems []string) {
 	for template := range spec.PodTemplates() {
 		if why := WhyInsecure(&template.PodTemplateSpec, level); why != "" {

@@ -1,11 +1,11 @@
 // Copyright The Countersign Authors.
 // SPDX-License-Identifier: Apache-2.0
 
-// Package speccheck finds mistakes in the spec of a Release that the CRD schema cannot find:
+// Package speccheck validates the parts of a Release's spec that the CRD schema cannot:
 //
 //	speccheck.Problems(spec) // ["spec.template.spec.containers is empty; add a container"]
 //
-// The webhook refuses such a spec. If a spec gets past the webhook, the Release stalls with the same message.
+// The webhook denies such a spec. If a spec gets past the webhook, the Release stalls with the same message.
 package speccheck
 
 import (
@@ -74,8 +74,8 @@ func podProblems(at string, t corev1.PodTemplateSpec) []string {
 		problems = append(problems, at+".spec.containers is empty; add a container")
 	}
 	for _, v := range imageref.TaggedVolumes(t.Spec) {
-		problems = append(problems, fmt.Sprintf("%s.spec.volumes[name=%s].image.reference is %q; add the digest, as in "+
-			"NAME@sha256:<64 hex digits>, because somebody can change a tag after the approval", at, v.Name, v.Image.Reference))
+		problems = append(problems, fmt.Sprintf("%s.spec.volumes[name=%s].image.reference is %q; add the digest, as in NAME@sha256:<64 "+
+			"hex digits>, because a tag can be moved after the approval", at, v.Name, v.Image.Reference))
 	}
 	if len(t.Spec.EphemeralContainers) > 0 {
 		problems = append(problems, at+".spec.ephemeralContainers is not allowed in a template; remove it")

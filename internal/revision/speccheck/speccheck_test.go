@@ -83,7 +83,7 @@ func TestProblems(t *testing.T) {
 			s.Template.Spec.Containers[0].Ports = nil
 		}, []string{"http.port"}},
 		"ManyConfigs": {func(s *v1alpha2.ReleaseSpec) { s.Template.Spec.Containers[0].EnvFrom = configMaps(65) },
-			[]string{"use 65 ConfigMaps and Secrets", "can copy only 64", "spec.config.live"}},
+			[]string{"use 65 ConfigMaps and Secrets", "can snapshot only 64", "spec.config.live"}},
 		"MaximumOfCopies": {change: func(s *v1alpha2.ReleaseSpec) { s.Template.Spec.Containers[0].EnvFrom = configMaps(64) }},
 		"ManyConfigsNotCopied": {change: func(s *v1alpha2.ReleaseSpec) {
 			s.Template.Spec.Containers[0].EnvFrom, s.Config = configMaps(65), &v1alpha2.ConfigSpec{Live: []v1alpha2.ConfigRef{{Kind: v1alpha2.ConfigMap, Name: "c0"}}}

@@ -1,8 +1,9 @@
 // Copyright The Countersign Authors.
 // SPDX-License-Identifier: Apache-2.0
 
-// Package stepjob makes the Job of a step. Most steps are only a command, such as args: [migrate]. Such a step runs in the Pod
-// template of the application, so it has the same image, variables and volumes as the revision that people approve.
+// Package stepjob builds the Job for an item of spec.prePromotionJobs. Most items are only a command, such as args: [migrate].
+// That command runs in the Pod template of the application, so it has the same image, variables and volumes as the approved
+// revision.
 package stepjob
 
 import (
@@ -41,7 +42,8 @@ func Ambiguous(spec resolved.Spec) (problems []string) {
 	return problems
 }
 
-// Workload returns the workload whose Pod template runs a command. It is nil for other steps, and if the spec lacks the workload.
+// Workload returns the workload whose Pod template runs a command. It is nil for other pre-promotion Jobs, and if the spec lacks the
+// workload.
 //
 //guard:i20
 func Workload(spec resolved.Spec, step *v1alpha2.PrePromotionJob) *resolved.Workload {
@@ -63,12 +65,13 @@ func Container(template *corev1.PodTemplateSpec, step *v1alpha2.PrePromotionJob)
 	return i
 }
 
-// neverReady is a readiness gate that nobody sets. The Pod of a command has the labels of the application, so that
+// neverReady is a readiness gate that no controller sets. The Pod of a command has the labels of the application, so that
 // NetworkPolicies let it reach the database. This gate keeps Services from sending it traffic.
 const neverReady = "countersign.dev/never-ready"
 
-// Of returns the Job of a step, with the Pod template of its workload if the step is a command. job is nil if the
-// caller has not read that workload. The caller puts the path of the step before a problem, such as `.workload is "mail"; …`.
+// Of returns the Job for an item of spec.prePromotionJobs, with its workload's Pod template if the item is a command. job is nil
+// if the caller has not read that workload. The caller prepends the item's path to a problem, such as `.workload is "mail";
+// …`.
 //
 //guard:i20
 func Of(spec resolved.Spec, step *v1alpha2.PrePromotionJob) (job *v1alpha2.JobCheck, problem string) {

@@ -9,7 +9,9 @@
 //	TerminatePods  deletes them once the active revision has taken over
 //
 // A source Deployment ends up paused and without ReplicaSets. The operator does not scale it to zero, because that would disable the
-// chart's HPA, and GitOps tools would report drift.
+// chart's HPA, and GitOps tools would report drift. See
+// https://kubernetes.io/docs/concepts/workloads/controllers/deployment/#pausing-and-resuming-a-deployment and
+// https://kubernetes.io/docs/tasks/run-application/horizontal-pod-autoscale/#implicit-maintenance-mode-deactivation.
 package adoption
 
 import (

@@ -28,8 +28,8 @@ func (s *State) workloadsOfCopy() []v1alpha2.Workload {
 	return s.firstRollbackTarget.Workloads
 }
 
-// SyncCopy runs a copy of the old Pods in the color that the candidate does not use. The first promotion is rolled back
-// to this copy, and not to the adopted Deployment. Anybody can start a Pod with the labels that the Services selected
+// SyncCopy runs a copy of the adopted Pods in the color that the candidate does not use. The first promotion is rolled back
+// to this copy, and not to the adopted Deployment. Any user can start a Pod with the labels that the Services selected
 // before, but only the operator writes the labels of a color. It is only for the time before the first promotion.
 //
 //guard:i1
@@ -43,21 +43,21 @@ func SyncCopy(s State, out *effect.Output, idleUse effect.IdleColorUse) State {
 	copyIsUseless := s.Status.RevisionHash == "" || s.in.IsScaledToZero()
 	switch {
 	case idleUse.Unapproved && copyHasPods:
-		out.ScaleTo(environment, world.Uniform(0), "the copy of the old Pods may run only while the gate is open")
+		out.ScaleTo(environment, world.Uniform(0), "the copy of the adopted Pods may run only while the gate is open")
 	case !idleUse.MayChange || s.in.AwaitsAdoption():
 		// Wait.
 	case s.needsCopy():
 		s.Status = s.Status.DeepCopy()
 		s.deployCopy(out, color, idleUse.WaitsForApprovalToStart || idleUse.IsPreview)
 	case copyIsUseless:
-		out.ScaleTo(environment, world.Uniform(0), "no rollback needs the copy of the old Pods")
+		out.ScaleTo(environment, world.Uniform(0), "no rollback needs the copy of the adopted Pods")
 	}
 	return s
 }
 
 // deployCopy creates, updates or scales the copy of the adopted Deployment. People have not approved its template and its
 // configuration yet. So the copy has no Pods while the candidate waits for an approval to start. A team that sets
-// previewReplicas has little room, so the copy also waits until the candidate gets its full size.
+// previewReplicas has little spare capacity, so the copy also waits until the candidate gets its full size.
 //
 //guard:i1
 func (s *State) deployCopy(out *effect.Output, color v1alpha2.Color, waitsForApproval bool) {
@@ -88,7 +88,7 @@ func (s *State) deployCopy(out *effect.Output, color v1alpha2.Color, waitsForApp
 		return
 	}
 	adopted.CopyTemplateHash = environment.TemplateHash()
-	out.ScaleTo(environment, size, "the copy of the old Pods needs another number of Pods")
+	out.ScaleTo(environment, size, "the copy of the adopted Pods needs a different replica count")
 }
 
 // DeploymentWithoutImages names a source whose adopted Pods have yet to show which images their tags stand for, or is empty. Approvals

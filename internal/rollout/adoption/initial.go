@@ -15,10 +15,10 @@ import (
 	"github.com/countersign/countersign/internal/rollout/world"
 )
 
-// The workloads that a new Release adopts are a revision like any other: the initial revision. The operator stores it at
-// once, with copies of its ConfigMaps and Secrets, so later changes of these do not reach it. The digest of the first
-// candidate includes the initial revision if the two differ. So that revision becomes the rollback target only through an
-// approval that showed it.
+// The workloads that a new Release adopts are a revision like any other: the initial revision. The operator stores it
+// immediately, with snapshots of its ConfigMaps and Secrets, so later changes to the originals do not affect it. The digest of
+// the first candidate includes the initial revision if the two differ. So that revision becomes the rollback target only through
+// an approval that showed it.
 
 // FirstRollbackTarget returns the revision that the approval of the first candidate makes its rollback target, or nil.
 func (s *State) FirstRollbackTarget() *revision.Revision {
@@ -76,7 +76,7 @@ func (p *planner) storeInitialRevision() {
 		return
 	}
 	if len(problems) > 0 {
-		p.out.Block(v1alpha2.ReasonAdoptedUnusable, "The operator cannot copy the old Pods for a rollback: %s", problems[0])
+		p.out.Block(v1alpha2.ReasonAdoptedUnusable, "The operator cannot copy the adopted Pods for a rollback: %s", problems[0])
 		p.setRevisionOfCopy(hash)
 		return
 	}
@@ -108,7 +108,7 @@ func (p *planner) problemsOfInitialRevision(sealErr error) []string {
 	}
 	if copies := len(p.in.InitialRevision.Config); copies > speccheck.MaxCopies {
 		problems = append(problems, fmt.Sprintf(
-			"it uses %d ConfigMaps and Secrets, but the operator can copy only %d; combine some of them", copies, speccheck.MaxCopies))
+			"it uses %d ConfigMaps and Secrets, but the operator can snapshot only %d; combine some of them", copies, speccheck.MaxCopies))
 	}
 	spec, _, _ := p.in.InitialSpec()
 	spec.Written.Config = nil // it may name what only the candidate uses
@@ -125,7 +125,8 @@ func (p *planner) warnIfOldPodsAreInsecure() bool {
 	if level == "" || len(speccheck.InsecurePods(spec, level)) == 0 {
 		return false
 	}
-	p.out.Warn("The old Pods do not meet the Pod Security level %s of policy %s, so the first promotion has no rollback", level, policy).
+	p.out.Warn("The adopted Pods do not meet the Pod Security level %s of policy %s, so the first promotion "+
+		"has no rollback", level, policy).
 		Advise("Change only the security settings in the first revision, and release other changes afterwards")
 	return true
 }
@@ -144,7 +145,7 @@ func (p *planner) restoreDeletedOriginals() {
 		if len(owners) > 0 && p.in.CopyIsUsable(config) {
 			p.out.DoLater(effect.RestoreOriginal{ConfigSnapshot: config, Owners: owners})
 			p.out.RecordWarningEvent(effect.EventConfigRestored, fmt.Sprintf(
-				"Somebody deleted %s %s, which the old Pods use until the first promotion. The operator restores it from its copy",
+				"%s %s was deleted, but the adopted Pods use it until the first promotion. The operator restores it from its snapshot",
 				config.Kind, config.Name))
 		}
 	}

@@ -30,7 +30,7 @@ func PauseSources(in *world.World, out *effect.Output, promoted Promoted) {
 		}
 		isMissing := source.Name == ""
 		mayHaveTraffic := slices.Contains(in.BlueGreenSources(), source) && !world.HasPromoted(promoted.Active, source.Name)
-		// The webhook refuses the first ReplicaSet of a chart's Deployment, and its status then stays behind.
+		// The webhook denies the first ReplicaSet of a chart's Deployment, and its status then becomes stale.
 		mayBeRollingOut := !source.Paused && len(source.ReplicaSets) > 0 && (!source.StatusIsCurrent || source.RollingOut)
 		switch {
 		case isMissing:

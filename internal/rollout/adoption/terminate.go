@@ -43,10 +43,11 @@ func TerminatePods(s State, out *effect.Output, promoted Promoted, hasTakenOver 
 		case successor == nil && !hasReplicaSets:
 		case successor == nil && p.wasJustAdded(source):
 			p.out.RecordWarningEvent(effect.EventWorkloadStartedEarly,
-				"Deployment "+source.Name+" started Pods before its approval. The operator ends them")
+				"Deployment "+source.Name+" started Pods before its approval. The operator terminates them")
 			p.deleteReplicaSets(source)
 		case successor == nil && p.Active != nil:
-			p.out.Warn("Deployment %s ran before the Release listed it, so its old Pods keep running until the next promotion", source.Name)
+			p.out.Warn("Deployment %s ran before the Release listed it, so its adopted Pods keep running until "+
+				"the next promotion", source.Name)
 		case successor == nil || !hasTakenOver(successor):
 		case !isInStatus || hasReplicaSets:
 			p.deleteReplicaSets(source)
@@ -78,7 +79,7 @@ func (p *planner) deleteReplicaSets(source *world.Source) {
 		p.out.DoLater(effect.Delete{
 			Ref:        effect.Ref{Kind: effect.ReplicaSet, Name: set.Name, UID: set.UID},
 			Foreground: true,
-			Because:    "the Release has taken over from these old Pods",
+			Because:    "the Release has taken over from these adopted Pods",
 		})
 	}
 	p.out.WakeBy(p.in.Now.Add(world.FastPollInterval)) // no watch reports ReplicaSets

@@ -17,7 +17,7 @@ import (
 )
 
 // Choose returns what the newest revision consists of. It starts from w.Newest, in which package observe has put only the spec as
-// people wrote it, with the newest hooks. The caller replaces w.Newest by the result.
+// written, with the newest hooks. The caller replaces w.Newest by the result.
 //
 // That spec is usually the answer. But hooks arrive before the rest of their apply, and helm rollback does not send them again. So the
 // newest hooks do not always belong to the other objects. While these other objects are those of a known revision, the newest
@@ -103,7 +103,7 @@ func chooseHooks(w *world.World, newest world.Newest) world.Newest {
 }
 
 // onlyLacksJobs reports whether some hook Jobs of a known revision are gone, and no Job is new. No apply has that effect. It happens if
-// somebody deletes the Release and creates it again, because the operator does not store a hook that no step names.
+// the Release is deleted and recreated, because the operator does not store a hook that no jobRef names.
 //
 //guard:i17
 func onlyLacksJobs(newest, earlier world.Apply) bool {

@@ -12,11 +12,14 @@ import (
 	"github.com/countersign/countersign/internal/rollout/world"
 )
 
-// ResolveCopies returns the copy that a revision has for each of some ConfigMaps and Secrets, sorted by kind and name. It keeps the
-// copies that the revision already has, and makes the others from w.Originals. missing says which of these the operator cannot copy.
+// ResolveCopies returns the snapshot that a revision has for each of some ConfigMaps and Secrets, sorted by kind and name. It keeps the
+// snapshots that the revision already has, and creates the others from w.Originals. missing says which of these the operator cannot
+// snapshot.
 //
 //guard:i1
-func ResolveCopies(w *world.World, rev revision.Revision, sources []configcopy.Source) (copies []v1alpha2.ConfigSnapshot, missing []string) {
+func ResolveCopies(
+	w *world.World, rev revision.Revision, sources []configcopy.Source,
+) (copies []v1alpha2.ConfigSnapshot, missing []string) {
 	originals := map[v1alpha2.ConfigRef]configcopy.Found{}
 	var withoutCopy []configcopy.Source
 	var kept []v1alpha2.ConfigSnapshot
@@ -62,8 +65,8 @@ func withRotations(w *world.World, owner configcopy.Owner, rev revision.Revision
 	wanted := rev.Config
 	status := w.Release.Status
 	if c := status.Candidate; c != nil && c.MayStartRotating && len(secrets.Rotators) > 0 {
-		// The platform team usually trusts a program only when its first renewal waits for approval. That approval should be the last.
-		// A new revision would end a veto, so a candidate that somebody has stopped stays as it is.
+		// The platform team usually trusts a controller only when its first renewal waits for approval. That approval should be the last.
+		// A new revision would end a veto, so a stopped candidate stays as it is.
 		if c.Halted == nil && len(status.Rejected) == 0 {
 			status.Candidate = nil
 		}

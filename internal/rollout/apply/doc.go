@@ -1,7 +1,7 @@
 // Copyright The Countersign Authors.
 // SPDX-License-Identifier: Apache-2.0
 
-// Package apply deals with the fact that Helm and the GitOps tools write one change as many objects, one after another. Nothing
+// Package apply handles non-atomic applies: Helm, Argo CD and Flux write the objects of one change sequentially. Nothing
 // marks the last write of such an apply. So this package answers two questions, and no other package has a timer for them:
 //
 //	What does the newest revision consist of?  Choose, in choose.go

@@ -52,8 +52,9 @@ func lastWriteTime(writes []world.HookWrite) (last time.Time) {
 	return last
 }
 
-// HooksToWatch names the Jobs that Choose needs in w.Hooks.Runs. An apply can have more hooks than the steps name. They run as always,
-// which can take minutes, and the tool writes the other objects only afterward. The result is usually empty.
+// HooksToWatch names the Jobs that Choose needs in w.Hooks.Runs. An apply can have more hooks than spec.prePromotionJobs references. They
+// run normally, which can take minutes, and the deployment tool writes the other objects only afterward. The result is usually
+// empty.
 //
 //guard:i13
 func HooksToWatch(w *world.World) (jobs []string) {

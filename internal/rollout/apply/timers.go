@@ -90,5 +90,5 @@ func UnmanagedWorkloadsAreDueAt(cand *v1alpha2.CandidateStatus, lastRead time.Ti
 	return lastRead.Add(unmanagedWorkloadsPoll)
 }
 
-// PruningSettlesAt returns until when a tool can still delete the objects that a Release has stopped using.
+// PruningSettlesAt returns the time until which a deployment tool can still prune the objects that a Release has stopped using.
 func PruningSettlesAt(unused time.Time) time.Time { return unused.Add(candidateDelay) }

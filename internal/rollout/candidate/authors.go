@@ -292,7 +292,7 @@ func (c *State) rememberRolledBackChange(failed *v1alpha2.ActiveStatus) {
 	c.earlierChanges = c.earlierChanges.WithRolledBack(failed, fields)
 }
 
-// An application that is older than its policy has an unknown author, and the policy can refuse unknown authors. So its owner
+// An application that is older than its policy has an unknown author, and the policy can reject unknown authors. So its owner
 // can list the namespace in spec.adoptions. excuseAdoptedWorkloads marks a first candidate during that time.
 // Package approval then asks for one more approval instead. Approvers see each template that no Pod runs as new.
 //

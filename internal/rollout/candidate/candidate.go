@@ -4,7 +4,7 @@
 // Package candidate is the stage that prepares the newest revision for its promotion. It changes only the idle
 // color. Each decision moves the candidate a little further along this path:
 //
-//	select -> deploy -> compute the digest -> test -> (people approve) -> run the steps -> scale up to the full size
+//	select -> deploy -> compute the digest -> test -> (approval) -> run the pre-promotion Jobs -> scale to full size
 //	                                           +-> halt
 //
 // A decision calls the stage four times, because the candidate and the gate depend on each other:
@@ -14,10 +14,10 @@
 //	RunChecks         tests the Pods                                 checks.go, ports.go, jobs.go
 //	Proceed           does what the gate permits                     steps.go, start.go, inplace.go, size.go
 //
-// A candidate has two hashes. The revision hash covers the spec with the data of its ConfigMaps and Secrets, and is
-// known at once. The digest covers everything that people approve. Other admission controllers can change a Pod
-// template, and people have to approve what really runs. So the operator creates the Deployment first, and computes the
-// digest from the result. If the Pods may start only after the approval, it creates that Deployment with zero replicas.
+// A candidate has two hashes. The revision hash covers the spec with the data of its ConfigMaps and Secrets, and is known
+// immediately. The digest identifies everything that an approval covers. Mutating admission controllers can change a Pod
+// template, and the approval has to cover what actually runs. So the operator creates the Deployment first, and computes
+// the digest from the result. If the Pods may start only after the approval, it creates that Deployment with zero replicas.
 //
 // In-place workloads have no Pods before the promotion. If a Release has no others, its environments are empty, and the candidate
 // takes the same path without waiting.
@@ -65,7 +65,7 @@ type State struct {
 	usedCauses []string
 	// Checks are the results of the prePromotion checks.
 	Checks checklist.List
-	// Steps is the next status.prePromotionJobs. It keeps the steps of an earlier candidate until a newer one starts its first step.
+	// Steps is the next status.prePromotionJobs. It keeps the Jobs of an earlier candidate until a newer one starts its first Job.
 	Steps []v1alpha2.PrePromotionJobStatus
 
 	// The status does not store the fields below. They describe only this decision.
@@ -73,7 +73,7 @@ type State struct {
 	// Sealed is the content behind the digest that this decision has computed, or nil. Its ControllerRevision may not exist yet.
 	Sealed *revision.Stored
 
-	// GateIsOpenForStep is true while the gate is open for the next step.
+	// GateIsOpenForStep is true while the gate is open for the next pre-promotion Job.
 	GateIsOpenForStep bool
 	// startsIrreversibleStep is true if this decision starts a step of an irreversible candidate.
 	startsIrreversibleStep bool
@@ -112,7 +112,7 @@ func FromStatus(in *world.World, services traffic.State, active serving.State) S
 	return c
 }
 
-// FollowSwitch only takes note of what has already happened: a promotion, a rollback, or the end of a step.
+// FollowSwitch only takes note of what has already happened: a promotion, a rollback, or the end of a pre-promotion Job.
 // It starts nothing, so it is also right for a Release that is being deleted.
 func FollowSwitch(in *world.World, services traffic.State, active serving.State) State {
 	c := FromStatus(in, services, active)
@@ -121,8 +121,8 @@ func FollowSwitch(in *world.World, services traffic.State, active serving.State)
 	return c
 }
 
-// Advance makes the newest revision of the spec the candidate, and deploys it. faults are what people have to
-// fix in the Release. With a fault, the candidate gets no digest and is not deployed.
+// Advance makes the newest revision of the spec the candidate, and deploys it. faults are the problems that a user has
+// to fix in the Release. With a fault, the candidate gets no digest and is not deployed.
 func Advance(in *world.World, faults []*effect.Wait, services traffic.State, active serving.State) State {
 	// 1. Which revision is the candidate? A completed switch comes first. Otherwise, the revision that was just
 	// rolled back would look like a new one, because the spec still has it.
@@ -159,7 +159,7 @@ func Advance(in *world.World, faults []*effect.Wait, services traffic.State, act
 
 // Permits are what the gate allows the candidate to do in this decision.
 type Permits struct {
-	// RunSteps is nil while the gate is closed for steps.
+	// RunSteps is nil while the gate is closed for pre-promotion Jobs.
 	RunSteps *effect.VerifyGate
 	// StartPods is nil while the gate is closed for Pods that start after the approval.
 	StartPods *effect.VerifyGate
@@ -172,8 +172,8 @@ type Permits struct {
 	IgnoredRequests []effect.IgnoredRequest
 }
 
-// Proceed does what the gate permits. The steps come before the Pods, because the first step restarts the checks and the
-// deadline of the candidate.
+// Proceed does what the gate permits. The pre-promotion Jobs come before the Pods, because the first one restarts the
+// checks and the deadline of the candidate.
 func Proceed(c State, permits Permits) State {
 	c.copyBeforeChange()
 	c.reportIgnoredRequests(permits.IgnoredRequests)
@@ -267,7 +267,7 @@ func (c *State) MayContinue() bool {
 	return !isStopped && !c.in.Spec.Written.Paused && len(c.Blockers()) == 0
 }
 
-// Blockers returns what people have to fix before the candidate can continue, the most important fault first.
+// Blockers returns the problems that a user has to fix before the candidate can continue, the most important fault first.
 //
 //guard:i1
 func (c *State) Blockers() []*effect.Wait {
@@ -293,7 +293,7 @@ func (c *State) WaitForIdleColor() *effect.Wait {
 	case c.serving.RedeployingPrevious:
 		return c.WaitForRedeployment()
 	case c.serving.SpecIsRollbackTarget:
-		return effect.WaitFor("the rollback to the previous revision, which somebody applied")
+		return effect.WaitFor("the rollback to the previous revision, which was reapplied")
 	case c.serving.KeepsPrevious():
 		request := v1alpha2.EndObservationAnnotation + "=" + c.serving.Active.EndObservationRequest()
 		return effect.NewWait(v1alpha2.BlockerObservation, "the end of the observation").By(v1alpha2.ActorOperator, "end-observation").
@@ -314,7 +314,7 @@ func (c *State) WaitForIdleColor() *effect.Wait {
 func (c *State) WaitForRedeployment() *effect.Wait {
 	idle := c.IdleColor()
 	if pod := c.in.InColors(idle).Lookalike(); pod != nil {
-		return effect.WaitFor("Pod %s to end", pod.Name)
+		return effect.WaitFor("Pod %s to terminate", pod.Name)
 	}
 
 	alternative := ""

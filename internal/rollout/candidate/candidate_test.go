@@ -478,6 +478,6 @@ func TestWarningOfADeletedClaim(t *testing.T) {
 	}
 	tables.Step(t, WithCandidate, func(_ *Case, c *State) { c.warnIfCompetingWithActivePods() }, []Row{{
 		"it replaces the advice on room and access modes", waitsForDeletedClaim,
-		"warn The Pods of the candidate do not start, because PersistentVolumeClaim media has been deleted",
+		"warn The candidate's Pods do not start, because PersistentVolumeClaim media has been deleted",
 	}})
 }

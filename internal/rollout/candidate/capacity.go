@@ -48,8 +48,8 @@ func (c *State) warnIfCompeting(deployment, active *world.Instance) {
 		return
 	}
 	if claim := c.in.DeletedClaimOf(c.Status.Color); claim != "" {
-		c.out.Warn("The Pods of the candidate do not start, because PersistentVolumeClaim %s has been deleted", claim).
-			Advise("It ends with the last Pod that uses it, so save its data now. Then apply a version with another claim")
+		c.out.Warn("The candidate's Pods do not start, because PersistentVolumeClaim %s has been deleted", claim).
+			Advise("It is removed with the last Pod that uses it, so back up its data now. Then apply a version with another claim")
 		return
 	}
 	if warnAt := c.Status.StartTime.Add(usualStartDelay); !c.in.HasPassed(warnAt) {
@@ -63,28 +63,28 @@ func (c *State) warnIfCompeting(deployment, active *world.Instance) {
 
 	name := active.Name
 	if claim := placement.SharedClaim(active.Template.Spec, deployment.Template.Spec); claim != "" {
-		c.out.Warn("The Pods of the candidate do not start, and Deployment %s uses their PersistentVolumeClaim %s", name, claim).
+		c.out.Warn("The candidate's Pods do not start, and Deployment %s uses their PersistentVolumeClaim %s", name, claim).
 			Advise("Both colors need it at the same time, so use the access mode ReadWriteMany, or an ephemeral volume")
 	}
 	if port := placement.SharedHostPort(active.Template.Spec, deployment.Template.Spec); port != 0 {
-		c.out.Warn("The Pods of the candidate do not start, and Deployment %s uses their hostPort %d", name, port).
-			Advise("Add a node for each Pod of the candidate, or remove hostPort and hostNetwork")
+		c.out.Warn("The candidate's Pods do not start, and Deployment %s uses their hostPort %d", name, port).
+			Advise("Add a node for each candidate Pod, or remove hostPort and hostNetwork")
 	}
 	if c.serving.Active == nil && placement.Repels(active.Template.Spec, deployment.Template.Labels) {
-		c.out.Warn("The Pods of the candidate do not start, "+
-			"and the required podAntiAffinity of Deployment %s keeps them away from its Pods", name).
+		c.out.Warn("The candidate's Pods do not start, and the required podAntiAffinity of Deployment %s keeps them away "+
+			"from its Pods", name).
 			Advise("Add nodes or reduce the replicas until the first promotion. Afterwards, the rule applies to each color on its own")
 	}
 }
 
-// warnOfMissingRoom says how much room the promotion needs. A rolling update needs room for only a few more Pods, so a quota that
-// was enough before can be too small.
+// warnOfMissingRoom reports how much capacity the promotion needs. A rolling update needs capacity for only a few more Pods, so a quota
+// that was enough before can be too small.
 func (c *State) warnOfMissingRoom() {
 	needed := c.fullPods()
 	if c.serving.Adoption.FirstRollbackTarget() != nil {
 		needed += c.environment().PodsAt(c.in.Replicas) // for the copy of the old Pods
 	}
-	c.out.Warn("The promotion needs room for %s beside those that serve, and the candidate lacks quota, a node or a volume",
+	c.out.Warn("The promotion needs capacity for %s beside the active ones, and the candidate lacks quota, a node or a volume",
 		wording.Plural(int(needed), "Pod")).
 		Advise("With spec.previewReplicas: 1, the other Pods start only after the approval")
 }

@@ -17,7 +17,7 @@ import (
 )
 
 // Authors give the reason for a change in the annotation kubernetes.io/change-cause. That annotation stays on its object
-// when somebody makes the next change without a reason. So the status remembers which annotations it has used:
+// when the next change is made without a reason. So the status remembers which annotations it has used:
 //
 //	what happens                                        cause of the candidate
 //	dana sets the image v2, and annotates "Add search"  Add search
@@ -62,7 +62,7 @@ func (c *State) markUsedCauses() {
 			return !wasOfCandidate(cause) && !slices.Contains(c.usedCauses, hashCause(cause))
 		}
 		c.usedCauses = hashCauses(slices.DeleteFunc(causes, isNew))
-	case stored.Candidate != nil && c.Status == nil: // Somebody has applied a promoted revision again, perhaps with its annotation.
+	case stored.Candidate != nil && c.Status == nil: // A promoted revision was reapplied, perhaps with its annotation.
 		c.usedCauses = hashCauses(slices.DeleteFunc(causes, wasOfCandidate))
 	}
 }

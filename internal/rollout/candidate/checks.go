@@ -87,9 +87,9 @@ func (c *State) testAvailablePods() {
 
 func (c *State) describePassedChecks() string {
 	if count := len(checklist.PrePromotion(c.in.Spec)); count > 0 {
-		return fmt.Sprintf("All checks before the switch passed (%d)", count)
+		return fmt.Sprintf("All pre-promotion checks passed (%d)", count)
 	}
-	return "There are no checks before the switch"
+	return "There are no pre-promotion checks"
 }
 
 // PassesChecks reports whether the candidate has passed its checks, and the operator can still connect to it.

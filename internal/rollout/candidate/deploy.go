@@ -30,7 +30,7 @@ func IsDeployed(cand *v1alpha2.CandidateStatus, environment world.Environment) b
 func (c *State) WaitBeforeDeploying() *effect.Wait {
 	switch {
 	case c.Status != nil && c.YieldsCapacity():
-		return effect.WaitFor("room for the active Pods of %s%s", c.serving.Active.Color, c.in.TroubleSuffix(c.serving.Active.Color))
+		return effect.WaitFor("capacity for the active Pods of %s%s", c.serving.Active.Color, c.in.TroubleSuffix(c.serving.Active.Color))
 	case c.WaitsForRestOfApply():
 		return effect.WaitFor("more changes of the same apply")
 	case c.in.AwaitsAdoption():
@@ -100,7 +100,7 @@ func (c *State) deployToIdleColor() {
 func (c *State) scaleToDesiredReplicas(environment world.Environment) {
 	c.scalesWithPermit = c.NeedsPermitToStart()
 	if !c.scalesWithPermit {
-		c.out.ScaleTo(environment, c.DesiredReplicas, "the candidate needs another number of Pods")
+		c.out.ScaleTo(environment, c.DesiredReplicas, "the candidate needs a different replica count")
 	}
 
 	// An autoscaler can add Pods shortly before the deadline. These Pods get the full time to start.
@@ -175,8 +175,8 @@ func (c *State) applyDeployments(revisionHash string, size world.Size) {
 }
 
 // When the Deployment of the candidate has another template than the digest covers, the operator writes the template again.
-// That usually restores it. But somebody may have changed the Deployment before its digest was computed, or other admission
-// controllers may change the template differently now. Then no write produces the template that the digest covers.
+// That usually restores it. But the Deployment may have been modified before its digest was computed, or other admission
+// controllers may mutate the template differently now. Then no write produces the template that the digest covers.
 //
 // renumberIfRestoreFailed lets the operator try once. If the template still differs, the Deployment as it is becomes a new
 // revision, which needs new votes. wasRestored is true if the Deployment is known to come from that try.

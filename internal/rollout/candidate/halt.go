@@ -224,6 +224,6 @@ var HaltPhrases = map[string]string{
 	v1alpha2.ReasonAborted:                  "aborted",
 	v1alpha2.ReasonCheckFailed:              "check failed",
 	v1alpha2.ReasonProgressDeadlineExceeded: "not ready in time",
-	v1alpha2.ReasonStepFailed:               "step failed",
+	v1alpha2.ReasonJobFailed:                "pre-promotion Job failed",
 	v1alpha2.ReasonImageDigestLost:          "admission removed an image digest",
 }

@@ -18,7 +18,7 @@ import (
 	"github.com/countersign/countersign/internal/rollout/world"
 )
 
-// Somebody can move a tag such as shop:v2 after the approval. So the operator pins each tag to an image digest, and stores the
+// A tag such as shop:v2 can be moved after the approval. So the operator pins each tag to an image digest, and stores the
 // result in status.candidate.images. The digest comes from an attestation (pinAttestedImages), or from a Job (pins.go).
 // If that Job fails, it comes from a first Pod (resolveTags), or from the Deployment of an earlier candidate (inheritImages).
 
@@ -96,8 +96,8 @@ func (c *State) pinEnvironment(imagesOf func(*world.Instance) map[string]string)
 
 func (c *State) haltForLostDigest(container string) {
 	c.haltCandidate(v1alpha2.ReasonImageDigestLost, text.Sentences(
-		fmt.Sprintf("Another admission controller removed the digest from the image of container %s, "+
-			"so the Pods could run an image that nobody approved", container),
+		fmt.Sprintf("Another admission controller removed the digest from the image of container %s, so the Pods could run "+
+			"an unapproved image", container),
 		"Ask the platform team to keep digests in the rule that rewrites images",
 		"Then retry: "+c.retryCommand(),
 	))

@@ -206,7 +206,7 @@ func (c *State) adviceOnHeldWork() string {
 		}
 	}
 	if next := c.nextStep(); next != nil && len(c.in.Config.Live) > 0 {
-		held = append(held, "step "+next.Name)
+		held = append(held, "pre-promotion Job "+next.Name)
 	}
 	if len(held) == 0 {
 		return ""

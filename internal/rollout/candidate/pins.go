@@ -23,7 +23,7 @@ import (
 	"github.com/countersign/countersign/internal/text/wording"
 )
 
-// Before people vote, the Jobs of package pin show which images the tags of a candidate stand for. A cluster can refuse their Pods,
+// Before people vote, the Jobs of package pin show which images the tags of a candidate stand for. A cluster can deny their Pods,
 // and a container runtime can report no digest for them. The operator then continues without these Jobs:
 //
 //	the Pods of the candidate start  the tags of the color           the other tags
@@ -176,7 +176,7 @@ func (c *State) runPinJobs(pending []effect.CreatePinJob) {
 	for _, write := range pending {
 		job := c.in.JobNamed(write.Name)
 		if job == nil {
-			if !c.in.NotInIndex { // until then, a policy can refuse the Pod as one that belongs to no Release
+			if !c.in.NotInIndex { // until then, a policy can deny the Pod as one that belongs to no Release
 				c.out.Do(write)
 			}
 			continue
@@ -194,7 +194,7 @@ func (c *State) runPinJobs(pending []effect.CreatePinJob) {
 	}
 }
 
-// readPins reads the Jobs. If Kubernetes refuses a Pod, another Job tries the next size.
+// readPins reads the Jobs. If Kubernetes rejects a Pod, another Job tries the next size.
 //
 //guard:i1
 func (c *State) readPins() (result pins) {

@@ -70,7 +70,7 @@ func (c *State) testTargetPort(deployment *world.Instance, service string, port 
 		return
 	}
 
-	// A NetworkPolicy may keep the operator away from the port, so only a refusal counts. But if the template
+	// A NetworkPolicy may block the operator from the port, so only "connection refused" counts. But if the template
 	// declares only other ports, the Pods have to answer.
 	ignoredFaults := world.WrongAnswer | world.Silence
 	hint := ""
@@ -118,10 +118,10 @@ func (c *State) reportUnreachableChecks() {
 			c.out.Alarm(v1alpha2.ReasonChecksUnreachable, "Check %s cannot connect to the candidate: %s", result.Name, result.Message).
 				Advise("Fix the port of the check")
 		case world.NoAnswer:
-			c.out.Alarm(v1alpha2.ReasonChecksUnreachable, "Check %s gets no answer from the candidate: %s", result.Name, result.Message).
+			c.out.Alarm(v1alpha2.ReasonChecksUnreachable, "Check %s gets no response from the candidate: %s", result.Name, result.Message).
 				Advise("The candidate accepts the connection, but responds too slowly. Fix that, or raise the check's timeoutSeconds")
 		default:
-			c.out.Alarm(v1alpha2.ReasonChecksUnreachable, "Check %s gets no answer from the candidate: %s", result.Name, result.Message).
+			c.out.Alarm(v1alpha2.ReasonChecksUnreachable, "Check %s gets no response from the candidate: %s", result.Name, result.Message).
 				Advise(effect.UnreachableAdvice)
 		}
 	}

@@ -87,7 +87,7 @@ func (c *State) whyVotesAreRequired() string {
 	case c.RolledBack != nil && c.RolledBack.RevisionHash == c.Status.RevisionHash:
 		return "this revision was rolled back"
 	case slices.ContainsFunc(rejectedHashes, isOtherRevision):
-		return "somebody vetoed an earlier candidate, and this candidate may contain the same changes"
+		return "an earlier candidate was vetoed, and this candidate may contain the same changes"
 	}
 	return ""
 }

@@ -38,7 +38,7 @@ func (c *State) rememberRolledBackRevision(failed *v1alpha2.ActiveStatus, rollba
 	}
 }
 
-// IsReinstating reports whether the candidate is the revision that was rolled back, and a person has undone that. The
+// IsReinstating reports whether the candidate is the revision that was rolled back, and a user has reinstated it. The
 // candidate then keeps its approved digest, and needs no votes.
 //
 //guard:i1
@@ -47,7 +47,8 @@ func (c *State) IsReinstating() bool {
 	return reinstatementIsRequested && c.Status != nil && c.Status.Digest == c.RolledBack.Digest && c.Status.Halted == nil
 }
 
-// Each person has one vote on a Release, so their next vote replaces a veto. forbidReinstatementIfVetoed stores a veto on the revision that was
+// Each person has one vote on a Release, so their next vote replaces a veto.
+// forbidReinstatementIfVetoed stores a veto on the revision that was
 // rolled back. That revision can then return only as a new candidate.
 //
 //guard:i1
@@ -68,7 +69,7 @@ func (c *State) forbidReinstatementIfVetoed() {
 	rolledBack.VetoedBy = vetoes[0]
 	rolledBack.ReinstateDeadline = nil
 	if c.Status != nil && c.Status.Digest == rolledBack.Digest {
-		why := rolledBack.VetoedBy + " has vetoed the revision, so nobody can reinstate it"
+		why := rolledBack.VetoedBy + " has vetoed the revision, so it cannot be reinstated"
 		c.haltReinstatement(text.Sentences(text.Clip(rolledBack.Evidence.Message, 600), why))
 	}
 }
@@ -173,7 +174,7 @@ func (c *State) reinstateBlocker(requester string) (blocker, advice string) {
 		return "the spec or its configuration has changed since",
 			"Apply the spec and the configuration of the revision that was rolled back"
 	case c.MayBeVetoed():
-		return "somebody has vetoed the revision", ""
+		return "the revision was vetoed", ""
 	case c.in.Requester(v1alpha2.RollbackAnnotation, rolledBack.RollbackRequest()) != "":
 		return "the annotation " + v1alpha2.RollbackAnnotation + " still requests the rollback", "Remove it"
 	case slices.ContainsFunc(c.in.Spec.Written.Services, hasOtherPorts):

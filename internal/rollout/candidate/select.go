@@ -139,7 +139,7 @@ func (c *State) newCandidate(color v1alpha2.Color) *v1alpha2.CandidateStatus {
 }
 
 // WaitsForRestOfApply reports whether the candidate still waits for more changes. One apply writes ConfigMaps, Secrets, Deployments
-// and the Release in any order. Each state in between would replace the previous Pods by a mix that nobody wrote.
+// and the Release in any order. Each state in between would replace the previous Pods with a mix that no author intended.
 //
 //guard:i1
 func (c *State) WaitsForRestOfApply() bool {

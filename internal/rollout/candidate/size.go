@@ -70,7 +70,7 @@ func (c *State) chooseSize(environment world.Environment) {
 	previous := c.serving.Previous
 	runsAsPrevious := previous != nil && previous.Color == cand.Color && IsDeployed(cand, environment)
 	hasPreviews := c.startsAsPreview()
-	// People usually set previewReplicas only when they see that the candidate has no room, so it applies to that candidate.
+	// Teams usually set previewReplicas only when they see that the candidate lacks capacity, so it applies to that candidate.
 	mayShrink := hasPreviews && !cand.KeepsFullSize && !c.IsReinstating()
 	switch {
 	case cand.Size == v1alpha2.FullSize && !mayShrink:
@@ -81,7 +81,7 @@ func (c *State) chooseSize(environment world.Environment) {
 	default:
 		hadFullSize := cand.Size == v1alpha2.FullSize
 		cand.Size = v1alpha2.PreviewSize
-		if hadFullSize { // The other Pods end, so those that start after the approval need a test.
+		if hadFullSize { // The other Pods terminate, so those that start after the approval need a test.
 			cand.TestedReplicas = min(cand.TestedReplicas, c.desiredPods())
 		}
 	}

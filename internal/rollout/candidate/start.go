@@ -50,7 +50,7 @@ func StopIfUnapproved(c State, gateIsClosed bool) State {
 
 	stored := c.in.Release.Status.Candidate
 	switch {
-	case cand.Digest == "": // Nobody can vote yet.
+	case cand.Digest == "": // Voting is not open yet.
 	case stored == nil || stored.Digest != cand.Digest:
 		message := fmt.Sprintf("Revision %d (%s) needs approval. Its Pods and checks start afterwards",
 			cand.RevisionNumber, wording.ShortDigest(cand.Digest))
@@ -107,7 +107,7 @@ func (c *State) startPodsIfPermitted(permit *effect.VerifyGate) {
 		c.Status.ProgressTime = c.in.TimestampPtr()
 	}
 	c.out.Do(*permit)
-	c.out.ScaleTo(environment, c.DesiredReplicas, "the gate is open for the Pods of the candidate")
+	c.out.ScaleTo(environment, c.DesiredReplicas, "the gate is open for the candidate's Pods")
 }
 
 // mayStartEarlierTemplate reports whether a ReplicaSet of an earlier template may still have or want Pods. Kubernetes would scale it up.

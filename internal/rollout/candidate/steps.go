@@ -44,7 +44,7 @@ func (c *State) readStepResults() {
 		c.failStep(step, v1alpha2.JobUnknown, describeInterruption(step), "")
 	case job == nil && step.Job.UID == "": // The operator has not started a Job yet.
 	case job == nil:
-		why := fmt.Sprintf("Step %s: result unknown, because Job %s disappeared", step.Name, step.Job.Name)
+		why := fmt.Sprintf("Pre-promotion Job %s: result unknown, because Job %s disappeared", step.Name, step.Job.Name)
 		c.failStep(step, v1alpha2.JobUnknown, why, "")
 	case job.HasNoResult:
 		c.repeatStep(step)
@@ -54,7 +54,8 @@ func (c *State) readStepResults() {
 		step.Message = ""
 		step.CompletionTime = c.in.TimestampPtr()
 		c.stepHasJustSucceeded = true
-		c.out.RecordEvent(effect.EventStepSucceeded, fmt.Sprintf("Step %s of %s succeeded", step.Name, wording.ShortDigest(step.Digest)))
+		c.out.RecordEvent(effect.EventStepSucceeded, fmt.Sprintf("Pre-promotion Job %s "+
+			"of %s succeeded", step.Name, wording.ShortDigest(step.Digest)))
 	case job.Done:
 		step.Job.UID = job.UID
 		c.failStep(step, v1alpha2.JobFailed, describeStepFailure(step, job), job.Logs)
@@ -85,20 +86,20 @@ func (c *State) repeatStep(step *v1alpha2.PrePromotionJobStatus) {
 	step.Job = plan.NewJobStatus(&c.in.Release, runs+1)
 	step.State = v1alpha2.JobPending
 	step.Message = ""
-	c.out.RecordWarningEvent(effect.EventStepInterrupted, text.Sentences(describeInterruption(step), "The operator runs the step again"))
+	c.out.RecordWarningEvent(effect.EventStepInterrupted, text.Sentences(describeInterruption(step), "The operator reruns the Job"))
 }
 
 func describeInterruption(step *v1alpha2.PrePromotionJobStatus) string {
-	return fmt.Sprintf("Step %s has no result, because its Pod was deleted or evicted", step.Name)
+	return fmt.Sprintf("Pre-promotion Job %s has no result, because its Pod was deleted or evicted", step.Name)
 }
 
 // usualInitTime is how long the init containers of a step may run before the status names them.
 const usualInitTime = 15 * time.Second
 
-// StepTrouble says why a started step does not run, and how to end it. A step needs no deadline, so it could otherwise
-// keep the next revision waiting forever.
+// StepTrouble says why a started pre-promotion Job does not run, and how to stop it. Such a Job needs no deadline, so it could
+// otherwise keep the next revision waiting forever.
 func (c *State) StepTrouble(job *world.Job) string {
-	deletePod := fmt.Sprintf("To end it, abort the candidate or apply a fix, and run: kubectl delete pod -n %s -l %s=%s",
+	deletePod := fmt.Sprintf("To stop it, abort or apply a fix, and run: kubectl delete pod -n %s -l %s=%s",
 		c.in.Release.Namespace, v1alpha2.JobLabel, job.Name)
 	switch {
 	case job.CannotCreatePod:
@@ -109,7 +110,7 @@ func (c *State) StepTrouble(job *world.Job) string {
 		isThisCommand := func(step v1alpha2.PrePromotionJob) bool { return step.Name == job.Step && step.IsCommand() }
 		advice := ""
 		if slices.ContainsFunc(c.in.Spec.Steps(), isThisCommand) {
-			advice = ". If that container waits for this step, add it to skipInitContainers of the step"
+			advice = ". If that container waits for this Job, add it to the Job's skipInitContainers"
 		}
 		return fmt.Sprintf("its init container %s still runs%s. %s", job.InitContainer, advice, deletePod)
 	}
@@ -119,9 +120,9 @@ func (c *State) StepTrouble(job *world.Job) string {
 // describeStepFailure describes the failure of a step, without its logs. Kubernetes deletes the Pods of a Job at its deadline,
 // so only the status may still know what was wrong with them.
 func describeStepFailure(step *v1alpha2.PrePromotionJobStatus, job *world.Job) string {
-	why := fmt.Sprintf("Step %s failed", step.Name)
+	why := fmt.Sprintf("Pre-promotion Job %s failed", step.Name)
 	if job.Reason == batchv1.JobReasonDeadlineExceeded {
-		why = fmt.Sprintf("Step %s did not finish within job.timeoutSeconds", step.Name)
+		why = fmt.Sprintf("Pre-promotion Job %s exceeded job.timeoutSeconds", step.Name)
 	}
 	if cause := cmp.Or(job.Trouble, step.Job.Trouble); cause != "" {
 		why += ": " + text.Clip(cause, 256)
@@ -142,18 +143,19 @@ func (c *State) failStep(step *v1alpha2.PrePromotionJobStatus, state v1alpha2.Jo
 	c.out.RecordWarningEvent(effect.EventStepFailed, why)
 
 	if c.AwaitsStep(step) {
-		advice := "Find out what the step has changed. " + adviceToRetry
-		c.haltCandidate(v1alpha2.ReasonStepFailed, text.Sentences(why, advice))
+		advice := "Find out what the Job has changed. " + adviceToRetry
+		c.haltCandidate(v1alpha2.ReasonJobFailed, text.Sentences(why, advice))
 		c.Status.Halted.Message = text.Clip(text.Sentences(why, advice, logs), 1024)
 	}
 }
 
-// AwaitsStep reports whether a step belongs to a candidate that can still be promoted.
+// AwaitsStep reports whether a pre-promotion Job belongs to a candidate that can still be promoted.
 func (c *State) AwaitsStep(step *v1alpha2.PrePromotionJobStatus) bool {
 	return c.Status != nil && c.Status.Digest == step.Digest && c.Status.Halted == nil && !c.in.IsDeleting()
 }
 
-// OwnSteps returns the steps in the status if they are those of the candidate. It is nil until the candidate begins its first step.
+// OwnSteps returns the pre-promotion Jobs in the status if they are those of the candidate. It is nil until the candidate starts its
+// first one.
 func (c *State) OwnSteps() []v1alpha2.PrePromotionJobStatus {
 	if len(c.Steps) == 0 || c.Status == nil || c.Steps[0].Digest != c.Status.Digest {
 		return nil
@@ -177,19 +179,19 @@ func (c *State) nextStep() *v1alpha2.PrePromotionJob {
 	})
 }
 
-// StepsDone reports whether no step keeps the candidate from its promotion.
+// StepsDone reports whether no pre-promotion Job blocks the promotion.
 func (c *State) StepsDone() bool { return c.nextStep() == nil }
 
-// IsRunningSteps reports whether the candidate has begun its steps, and has not finished them.
+// IsRunningSteps reports whether the candidate has started its pre-promotion Jobs, and has not finished them.
 func (c *State) IsRunningSteps() bool { return len(c.OwnSteps()) > 0 && !c.StepsDone() }
 
-// StepRuns reports whether the Job of one of the candidate's steps has started, and has not ended.
+// StepRuns reports whether one of the candidate's pre-promotion Jobs has started, and has not finished.
 func (c *State) StepRuns() bool {
 	steps := c.OwnSteps()
 	return len(steps) > 0 && steps[len(steps)-1].State == v1alpha2.JobRunning
 }
 
-// UnfinishedStep returns the Job of a step that runs or can still start, other than the Job with the name in except. The Job may be
+// UnfinishedStep returns a pre-promotion Job that runs or can still start, other than the Job with the name in except. The Job may be
 // that of an earlier candidate, or of a deleted Release with the same name.
 //
 //guard:i20
@@ -201,8 +203,8 @@ func (c *State) UnfinishedStep(except string) *world.Job {
 	})
 }
 
-// runStepsIfPermitted runs the next step of the candidate. permit is nil while the gate is closed for steps. After the last step,
-// the candidate gets its full size at once, so that its checks run only once more.
+// runStepsIfPermitted runs the next step of the candidate. permit is nil while the gate is closed for steps. After the last
+// pre-promotion Job, the candidate scales to full size immediately, so that its checks run only once more.
 //
 //guard:i20
 func (c *State) runStepsIfPermitted(permit *effect.VerifyGate) {
@@ -221,14 +223,14 @@ func (c *State) runStepsIfPermitted(permit *effect.VerifyGate) {
 
 // runStep creates or starts the Job of a step, if no other step can run at the same time.
 //
-// A migration must not run twice, even if the operator crashes and somebody deletes the Job. So the start takes two decisions.
+// A migration must not run twice, even if the operator crashes and the Job is deleted. So the start takes two decisions.
 // The first creates the Job suspended. The second stores the UID of that Job in the status, and then lets the Job run.
 //
 //guard:i20
 func (c *State) runStep(step *v1alpha2.PrePromotionJob, permit effect.Action) {
 	plan := c.planStepJob(step)
 	job := plan.NewJobStatus(&c.in.Release, 0)
-	if listed := world.Find(c.OwnSteps(), func(listed *v1alpha2.PrePromotionJobStatus) bool { return listed.Name == step.Name }); listed != nil {
+	if listed := world.Find(c.OwnSteps(), func(s *v1alpha2.PrePromotionJobStatus) bool { return s.Name == step.Name }); listed != nil {
 		job = listed.Job // It can be a later run.
 	}
 	if c.UnfinishedStep(job.Name) != nil {
@@ -255,7 +257,8 @@ func (c *State) runStep(step *v1alpha2.PrePromotionJob, permit effect.Action) {
 	c.startsIrreversibleStep = current.Irreversible
 	if neverStarted {
 		current.StartTime = c.in.Timestamp()
-		message := fmt.Sprintf("The operator starts step %s of %s as Job %s", step.Name, wording.ShortDigest(c.Status.Digest), job.Name)
+		message := fmt.Sprintf("The operator starts pre-promotion Job %s of %s "+
+			"as Job %s", step.Name, wording.ShortDigest(c.Status.Digest), job.Name)
 		c.out.RecordEvent(effect.EventStepStarted, message)
 	}
 }
@@ -299,7 +302,7 @@ func (c *State) ensureStepIsListed(step *v1alpha2.PrePromotionJob, job v1alpha2.
 	return &c.Steps[len(c.Steps)-1]
 }
 
-// StepPhrase names the step that the Release waits for, in any phase. It is empty if there is no such step.
+// StepPhrase names the pre-promotion Job that the Release waits for, in any phase. It is empty if there is no such Job.
 func (c *State) StepPhrase() string {
 	if steps := c.OwnSteps(); len(steps) > 0 {
 		step := steps[len(steps)-1]
@@ -309,15 +312,15 @@ func (c *State) StepPhrase() string {
 		}
 		switch {
 		case step.State == v1alpha2.JobPending && c.GateIsOpenForStep:
-			return "step " + step.Name + " to start" + detail
+			return "pre-promotion Job " + step.Name + " to start" + detail
 		case step.State == v1alpha2.JobRunning:
-			return "step " + step.Name + " to finish" + detail
+			return "pre-promotion Job " + step.Name + " to finish" + detail
 		}
 	}
 
 	// A step of an earlier candidate can still run.
 	if job := c.UnfinishedStep(""); job != nil && (!job.Suspended || c.GateIsOpenForStep) {
-		phrase := fmt.Sprintf("step %s of %s to finish", job.Step, wording.ShortDigest(job.Digest))
+		phrase := fmt.Sprintf("pre-promotion Job %s of %s to finish", job.Step, wording.ShortDigest(job.Digest))
 		if trouble := c.StepTrouble(job); trouble != "" {
 			phrase += " (" + trouble + ")"
 		}
@@ -326,7 +329,7 @@ func (c *State) StepPhrase() string {
 	return ""
 }
 
-// WaitForSteps waits for the steps that have not succeeded for the candidate. It is nil if there are none.
+// WaitForSteps waits for the pre-promotion Jobs that have not succeeded for the candidate. It is nil if there are none.
 //
 //guard:i20
 func (c *State) WaitForSteps() *effect.Wait {
@@ -334,5 +337,6 @@ func (c *State) WaitForSteps() *effect.Wait {
 	if next == nil {
 		return nil
 	}
-	return effect.NewWait(v1alpha2.BlockerSteps, "%s", cmp.Or(c.StepPhrase(), "step "+next.Name)).By(v1alpha2.ActorOperator)
+	return effect.NewWait(v1alpha2.BlockerSteps, "%s", cmp.Or(c.StepPhrase(), "pre-promotion Job "+next.Name)).
+		By(v1alpha2.ActorOperator)
 }

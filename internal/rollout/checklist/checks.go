@@ -1,7 +1,7 @@
 // Copyright The Countersign Authors.
 // SPDX-License-Identifier: Apache-2.0
 
-// Package checklist has the code that the checks before a switch and the checks after it share. It chooses the
+// Package checklist contains the code that pre-promotion and post-promotion checks share. It chooses the
 // Pods and ports to test, and keeps the results for the status in a List:
 //
 //	list.UpdateResults(in, v1alpha2.StagePostPromotion, digest, 0, checks)
@@ -30,7 +30,7 @@ func PrePromotion(spec resolved.Spec) []v1alpha2.Check {
 	return ptr.Deref(spec.Checks, v1alpha2.Checks{}).PrePromotion
 }
 
-// PostPromotion returns a copy of the checks of the observation.
+// PostPromotion returns a copy of the post-promotion checks.
 func PostPromotion(spec resolved.Spec) []v1alpha2.Check {
 	return slices.Clone(ptr.Deref(spec.Checks, v1alpha2.Checks{}).PostPromotion)
 }

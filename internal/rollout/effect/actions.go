@@ -27,12 +27,12 @@ type TakeOwnership struct {
 	world.Seen
 	// Unroute also makes the Service select nothing.
 	Unroute bool
-	// Restore, if not nil, is the selector for the old Pods of the adopted Deployment.
+	// Restore, if not nil, is the selector for the adopted Pods.
 	Restore map[string]string
 	Epoch   int64
 }
 
-// MarkService labels a Service as deletable for people, or removes that label.
+// MarkService labels a Service as deletable by users, or removes that label.
 type MarkService struct {
 	world.Seen
 	Deletable bool
@@ -46,14 +46,14 @@ type ApplyDeployment struct {
 	Generation   int64
 	RevisionHash string
 	Replicas     int32
-	// Template already uses the copies and the image digests.
+	// Template already uses the snapshots and the image digests.
 	Template corev1.PodTemplateSpec
 	// MinReadySeconds and ProgressDeadlineSeconds of the Deployment, as approved with the revision.
 	MinReadySeconds, ProgressDeadlineSeconds int32
 	// RevisionNumber is that of the candidate. Any other revision has its Digest instead.
 	RevisionNumber int64
 	Digest         string
-	// EndOld ends the old Pods of the color at once, and not when the new ones are ready.
+	// EndOld terminates the color's old Pods immediately, instead of when the new ones are ready.
 	EndOld bool
 	// Metadata comes from the team's Deployment. ChangesMetadata is true if the color has inherited other metadata.
 	Metadata        propagation.Metadata
@@ -79,24 +79,24 @@ type StoreRevision struct {
 	Label string
 }
 
-// RestoreOriginal creates a deleted ConfigMap or Secret from its copy. Kubernetes deletes it with its Owners.
+// RestoreOriginal creates a deleted ConfigMap or Secret from its snapshot. Kubernetes deletes it with its Owners.
 type RestoreOriginal struct {
 	v1alpha2.ConfigSnapshot
 	Owners []Ref
 }
 
-// CopyConfig copies a ConfigMap or Secret, if it still has the expected data.
+// CopyConfig snapshots a ConfigMap or Secret, if it still has the expected data.
 type CopyConfig struct{ v1alpha2.ConfigSnapshot }
 
-// RotateSecret writes the values of some keys of a Secret into its copy, if the Secret still has the data with the hash From.
+// RotateSecret writes the values of some keys of a Secret into its snapshot, if the Secret still has the data with the hash From.
 type RotateSecret struct {
 	v1alpha2.ConfigSnapshot
 	From string
 	Keys []string
 }
 
-// MarkConfig marks a copy as unused, or as used again. The operator marks a copy before it deletes
-// it. If the copy is needed again, the mark changes, and a slow process cannot delete it.
+// MarkConfig marks a snapshot as unused, or as used again. The operator marks a snapshot before it deletes it. If the
+// snapshot is needed again, the mark changes, and a slow process cannot delete it.
 type MarkConfig struct {
 	v1alpha2.ConfigRef
 	ResourceVersion string
@@ -132,7 +132,7 @@ type RoutePreview struct {
 	Exists           bool
 	Selector         map[string]string
 	Slot             v1alpha2.Slot
-	// Ports is nil for a preview that people wrote.
+	// Ports is nil for a user-defined preview Service.
 	Ports    []corev1.ServicePort
 	Headless bool
 	// Keys are those of its manifest that the selector keeps.
@@ -161,8 +161,8 @@ type ShiftTraffic struct {
 	// Begun is true when some Services already select the target. Then the switch continues,
 	// because a half-finished one is worse.
 	Begun bool
-	// Config are the approved ConfigMaps and Secrets. Unless the switch has Begun, the operator
-	// reads them and their copies again as well.
+	// Config are the approved ConfigMaps and Secrets. Unless the switch has Begun, the operator reads them and their
+	// snapshots again as well.
 	Config   []v1alpha2.ConfigSnapshot
 	Services []world.Seen
 	// Ports are the new ports of those Services whose ports change, by their names.
@@ -208,7 +208,7 @@ type OrphanSource struct {
 	Resume     bool
 	// WasScheduled is that of the world.Source. Shown is true after ShowPods.
 	WasScheduled, Shown bool
-	// IsDeleted is true if somebody has deleted the Release. An object that stays paused then gets v1alpha2.PausedByAnnotation.
+	// IsDeleted is true if the Release has been deleted. An object that stays paused then gets v1alpha2.PausedByAnnotation.
 	IsDeleted bool
 }
 
@@ -235,8 +235,8 @@ type RemoveAnnotations struct {
 	Annotations []string
 }
 
-// OrphanService removes the labels and annotations of the operator. The Service keeps working, and belongs
-// to people from then on.
+// OrphanService removes the labels and annotations of the operator. The Service keeps working, and is managed by its
+// users from then on.
 type OrphanService struct {
 	world.Seen
 	// Annotations removes the marks of package pruning.

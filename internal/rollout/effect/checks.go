@@ -19,7 +19,7 @@ const (
 	StageConnect v1alpha2.CheckStage = "Connect"
 	// StagePrevious watches the previous revision during the observation.
 	StagePrevious v1alpha2.CheckStage = "Previous"
-	// StagePrecondition asks a precondition about the candidate. Such a run has no targets.
+	// StagePrecondition evaluates a precondition for the candidate. Such a run has no targets.
 	StagePrecondition v1alpha2.CheckStage = "Precondition"
 )
 
@@ -32,11 +32,11 @@ type CheckRun struct {
 	// 0 after the switch.
 	Attempt int32
 	Check   v1alpha2.Check
-	// Targets must all answer. A run without targets neither passes nor fails.
+	// Targets must all respond. A run without targets neither passes nor fails.
 	Targets []world.CheckTarget
 	// Subject has the values of the placeholders, if the check is of the kind api.
 	Subject apirequest.AskedRevision
-	// Version tells apart the runs of one check, such as the questions of a precondition. A new version starts without an answer.
+	// Version tells apart the runs of one check, such as the questions of a precondition. A new version starts without a result.
 	Version string
 	// IgnoredFaults are the faults that count as a success.
 	IgnoredFaults world.CheckFault
@@ -68,7 +68,7 @@ func (o *Output) DeclareChecks(
 	}
 }
 
-// DescribeRevision tells the checks of the kind api which revision they ask about. start is the value of ${start}.
+// DescribeRevision tells api checks which revision to query. start is the value of ${start}.
 func (o *Output) DescribeRevision(digest string, color v1alpha2.Color, start time.Time) {
 	for i := range o.CheckRuns {
 		if run := &o.CheckRuns[i]; run.Check.API != nil && run.Digest == digest {

@@ -34,7 +34,7 @@ func (o *Output) ScaleTo(environment world.Environment, size world.Size, because
 	}
 }
 
-// EnsureConfigCopies creates missing copies. It returns false if another object has to be deleted
+// EnsureConfigCopies creates missing snapshots. It returns false if another object has to be deleted
 // first.
 func (o *Output) EnsureConfigCopies(config []v1alpha2.ConfigSnapshot) bool {
 	free := true
@@ -47,7 +47,7 @@ func (o *Output) EnsureConfigCopies(config []v1alpha2.ConfigSnapshot) bool {
 			o.Do(MarkConfig{ConfigRef: have.ConfigRef, ResourceVersion: have.ResourceVersion})
 		case !have.Foreign && !have.Unread:
 			free = false
-			o.Do(Delete{Ref: CopyRef(*have), Because: "this copy has other data than the revision needs"})
+			o.Do(Delete{Ref: CopyRef(*have), Because: "this snapshot does not have the data that the revision needs"})
 		default:
 			free = false
 		}
@@ -98,12 +98,12 @@ func (o *Output) DeleteUnusedPreviews() {
 	}
 }
 
-// ReplaceLostPods deletes the Pods of a color whose node does not answer, because a switch needs them. Kubernetes would
-// replace them only after five minutes, while a rolling update or its undo would start new Pods at once.
+// ReplaceLostPods deletes the Pods of a color whose node is unreachable, because a switch needs them. Kubernetes would
+// replace them only after five minutes, while a rolling update or its undo would start new Pods immediately.
 func (o *Output) ReplaceLostPods(color v1alpha2.Color) {
 	for _, pod := range o.in.InColors(color).Pods() {
 		if pod.OnLostNode {
-			o.Delete(Pod, pod.Name, pod.UID, "a switch needs this Pod, and its node does not answer")
+			o.Delete(Pod, pod.Name, pod.UID, "a switch needs this Pod, and its node is unreachable")
 		}
 	}
 }

@@ -49,8 +49,8 @@ func (d Decision) Promotes() bool {
 // WakeBy makes WakeAt no later than a time.
 func (d *Decision) WakeBy(at time.Time) { d.WakeAt = deadlines.Earliest(d.WakeAt, at) }
 
-// Add appends the effects of a stage to a decision. Revisions share copies of ConfigMaps and
-// Secrets, so two stages can ask for the same write.
+// Add appends the effects of a stage to a decision. Revisions share ConfigMap and Secret snapshots, so two stages can
+// request the same write.
 func (d *Decision) Add(s Output) {
 	for _, a := range s.Actions {
 		switch a.(type) {

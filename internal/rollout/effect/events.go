@@ -68,14 +68,14 @@ const (
 	EventWriteRefused         = "WriteRefused"
 )
 
-// WriteRefusedEvent reports that the API server refuses a write for a reason that a retry does not
+// WriteRefusedEvent reports that the API server rejects a write for a reason that a retry does not
 // fix.
 func WriteRefusedEvent(why string) Event {
 	return Event{Warning: true, Reason: EventWriteRefused, Message: wording.OneLine(why) +
 		". The operator keeps retrying. Check the ResourceQuota, LimitRange and admission policies of the namespace"}
 }
 
-// Explanation describes an event: its meaning, and what a person does next. NAME and
+// Explanation describes an event: its meaning, and the recommended action. NAME and
 // NAMESPACE are placeholders for those of the Release.
 type Explanation struct{ Reason, Means, Next string }
 
@@ -104,111 +104,112 @@ func EventExplanations() []Explanation {
 	return []Explanation{
 		{
 			Reason: EventCandidateDetected,
-			Means: "The operator prepares a new candidate in the idle color. " +
-				"The cause is a new revision, or a change to something else that approvals cover. Earlier votes do not count for it.",
+			Means: "The operator prepares a new candidate in the idle color, because the revision or something else that approvals " +
+				"cover has changed. Earlier approvals and rejections do not apply to it.",
 			Next: nothingToDo,
 		},
 		{
 			Reason: EventCandidateRetried,
-			Means:  "Somebody requested a retry of a halted candidate. The same revision is now a new candidate.",
-			Next:   "Vote again, because the digest has changed: kubectl countersign approve NAME -n NAMESPACE",
+			Means:  "A user retried a failed or stopped candidate. The same revision is now a new candidate.",
+			Next:   "Approve again, because the digest has changed: kubectl countersign approve NAME -n NAMESPACE",
 		},
 		{
 			Reason: EventApprovalRequested,
 			Means:  "The candidate has a digest, and starts only after its approval. Its checks run afterwards.",
-			Next:   "Vote, if you are an approver. To see whose approval is missing: kubectl get release NAME -n NAMESPACE",
+			Next: "Approve or reject the candidate, if you are an approver. " +
+				"To see the missing approvals: kubectl get release NAME -n NAMESPACE",
 		},
 		{
 			Reason: EventCandidateStopped,
 			Means: "The candidate may run only while the gate is open, and the gate has closed. " +
-				"The operator ends its Pods and the Jobs of its checks.",
+				"The operator terminates its Pods and check Jobs.",
 			Next: "See what the Release waits for. The candidate starts again when the gate opens: " +
 				"kubectl get release NAME -n NAMESPACE",
 		},
 		{
 			Reason: EventCandidateReady,
-			Means:  "The Pods of the candidate are available. Its checks run next.",
+			Means:  "The candidate's Pods are available. Its checks run next.",
 			Next:   nothingToDo,
 		},
 		{
 			Reason: EventCandidateScaledUp,
-			Means: "The candidate can be promoted, but still runs on few Pods (previewReplicas). " +
+			Means: "The candidate can be promoted, but still runs at its preview size (previewReplicas). " +
 				"The operator scales it to full size and repeats its checks.",
 			Next: nothingToDo,
 		},
 		{
 			Reason: EventChecksPassed,
-			Means:  "The candidate passed all its checks before the switch.",
-			Next: "Vote, if you are an approver and have not voted yet. To see whose approval is missing: " +
-				"kubectl get release NAME -n NAMESPACE",
+			Means:  "The candidate passed all pre-promotion checks.",
+			Next: "Approve or reject the candidate, if your vote is still missing. " +
+				"To see the missing approvals: kubectl get release NAME -n NAMESPACE",
 		},
 		{
 			Reason: EventApprovalCounted,
-			Means:  "A vote counts. The event is a Warning if the vote is a rejection.",
-			Next:   "The remaining approvers vote. To see whose approval is missing: kubectl get release NAME -n NAMESPACE",
+			Means:  "An approval or rejection was counted. A rejection is a Warning.",
+			Next:   "Wait for the remaining approvers. To see the missing approvals: kubectl get release NAME -n NAMESPACE",
 		},
 		{
 			Reason: EventApprovalIgnored,
-			Means:  "A vote does not count. The message says why.",
-			Next: "The voter follows the message. Usually that means to vote again on the current digest: " +
-				"kubectl countersign approve NAME -n NAMESPACE",
+			Means:  "An approval or rejection was ignored. The message says why.",
+			Next: "Follow the message. " +
+				"Usually the approver has to approve or reject the current digest: kubectl countersign approve NAME -n NAMESPACE",
 		},
 		{
 			Reason: EventReleaseApproved,
-			Means:  "The candidate has all required approvals. The operator moves traffic next.",
+			Means:  "The candidate has all required approvals. The operator switches traffic next.",
 			Next:   nothingToDo,
 		},
 		{
 			Reason: EventStepStarted,
-			Means:  "The gate is open, and the operator starts a step of the candidate, such as a migration.",
+			Means:  "The gate is open, and the operator starts a pre-promotion Job, such as a migration.",
 			Next:   nothingToDo,
 		},
 		{
 			Reason: EventStepSucceeded,
-			Means:  "A step succeeded. The operator does not run it again for this digest.",
+			Means:  "A pre-promotion Job succeeded. The operator does not rerun it for this digest.",
 			Next:   nothingToDo,
 		},
 		{
 			Reason: EventStepInterrupted,
-			Means:  "The Pod of a step was deleted or evicted before the operator saw its result. The step runs again, and the votes stay.",
-			Next:   "If this repeats, find out what stops the Pods. The fifth run is the last.",
+			Means: "A pre-promotion Job's Pod was deleted or evicted before the operator saw its result. " +
+				"The Job reruns, and approvals remain valid.",
+			Next: "If this repeats, find out what stops the Pods. The fifth run is the last.",
 		},
 		{
 			Reason: EventStepFailed,
-			Means:  "A step failed or timed out, or its result is unknown. The operator does not repeat it.",
-			Next:   "Read status.prePromotionJobs, and find out what the step has changed. Then apply a new revision, or retry.",
+			Means:  "A pre-promotion Job failed or timed out, or its result is unknown. The operator does not retry it.",
+			Next:   "Read status.prePromotionJobs, and find out what the Job has changed. Then apply a new revision, or retry.",
 		},
 		{
 			Reason: EventBreakGlassUsed,
-			Means:  "Somebody on call promotes the candidate with break-glass, without all required approvals.",
+			Means:  "An on-call user promotes the candidate with break-glass, without all required approvals.",
 			Next: "Another person reviews this with the command in the message. " +
 				"Until then, approvals cannot promote another candidate.",
 		},
 		{
 			Reason: EventBreakGlassIgnored,
-			Means:  "A use of break-glass does not count. The message says why.",
-			Next:   "The person who used break-glass follows the message, or approves the candidate instead.",
+			Means:  "A break-glass request was ignored. The message says why.",
+			Next:   "Follow the message, or approve the candidate instead.",
 		},
 		{
 			Reason: EventBreakGlassReviewed,
-			Means:  "Another person has reviewed a use of break-glass. The event is a warning if the verdict is unjustified.",
-			Next:   "After the verdict unjustified, decide whether to roll back or to release a fix.",
+			Means:  "Another person has reviewed a use of break-glass. The event is a Warning if the verdict is unjustified.",
+			Next:   "If the verdict is unjustified, decide whether to roll back or to release a fix.",
 		},
 		{
 			Reason: EventReviewOverdue,
-			Means:  "The review of a use of break-glass is past the deadline of the policy.",
+			Means:  "A break-glass review is past the policy's deadline.",
 			Next:   "Review it with the command in the message. Until then, approvals cannot promote another candidate.",
 		},
 		{
 			Reason: EventReleaseRejected,
-			Means:  "A person with veto rights rejected the candidate. The active revision keeps serving.",
-			Next:   "Apply a fixed template, or ask the person named in the message to withdraw the rejection.",
+			Means:  "An approver vetoed the candidate. The active revision keeps serving.",
+			Next:   "Apply a fixed template, or ask the approver named in the message to withdraw the rejection.",
 		},
 		{
 			Reason: EventReleaseHalted,
 			Means: "The operator stopped work on the candidate. " +
-				"A check failed, it was not ready in time, or somebody aborted it or rolled it back. " +
-				"The active revision keeps serving.",
+				"A check failed, it was not ready in time, or a user aborted it or rolled it back. The active revision keeps serving.",
 			Next: "Apply a fixed template, as the message says. " + seeDetails,
 		},
 		{
@@ -216,7 +217,7 @@ func EventExplanations() []Explanation {
 			Means: "A promotion was interrupted before any traffic moved, for example by a restart of the operator " +
 				"or by a change of a policy. " +
 				"The operator canceled it.",
-			Next: "Nothing. The operator checks the candidate again, and promotes it if everything is still in order.",
+			Next: "Nothing. The operator checks the candidate again, and promotes it if the gate is still open.",
 		},
 		{
 			Reason: EventTrafficSwitched,
@@ -231,24 +232,25 @@ func EventExplanations() []Explanation {
 		},
 		{
 			Reason: EventObservationEnded,
-			Means:  "A person ended the observation, so that a newer candidate starts. A rollback then has to start Pods first.",
-			Next:   "Watch the active revision yourself until the candidate is promoted.",
+			Means:  "A user ended the observation period so that a newer candidate can start. A rollback then has to start Pods first.",
+			Next:   "Monitor the active revision yourself until the candidate is promoted.",
 		},
 		{
 			Reason: EventReleaseFinished,
-			Means:  "The active revision passed its observation.",
+			Means:  "The active revision passed its observation period.",
 			Next:   nothingToDo,
 		},
 		{
 			Reason: EventRollbackStarted,
-			Means:  "The active revision failed, or somebody requested a rollback. Traffic moves back to an earlier revision.",
+			Means:  "The active revision failed, or a user requested a rollback. Traffic moves back to an earlier revision.",
 			Next:   nothingToDo,
 		},
 		{
 			Reason: EventRolledBack,
 			Means:  "The earlier revision serves traffic again.",
-			Next: "Find the cause, and apply a fixed template. The failed Pods end soon, so search your log system for their names. " +
-				"To see them, with the failed check and the last words of a crashed container: " +
+			Next: "Find the cause, and apply a fixed template. " +
+				"The failed Pods terminate soon, so search your logs for their names. " +
+				"To list them, with the failed check and the last output of a crashed container: " +
 				"kubectl countersign status NAME -n NAMESPACE",
 		},
 		{
@@ -256,40 +258,40 @@ func EventExplanations() []Explanation {
 			Means: "The previous revision fails its checks or lacks Pods. " +
 				"That can delay or prevent an automatic rollback. " +
 				"If it has failed since the switch, the operator restarts its Pods once.",
-			Next: "Look at its Pods. If both revisions fail, look at what they depend on. " + seeDetails,
+			Next: "Inspect its Pods. If both revisions fail, check their shared dependencies. " + seeDetails,
 		},
 		{
 			Reason: EventReinstating,
-			Means:  "A person reinstates a rolled-back version. The operator starts it again and tests it. It needs no new votes.",
+			Means:  "A user reinstates a rolled-back version. The operator restarts and tests it. It needs no new approvals.",
 			Next:   nothingToDo,
 		},
 		{
 			Reason: EventBackupRestored,
-			Means: "A cluster administrator or a trusted program confirmed a revision from a backup. " +
-				"It becomes the active revision without votes.",
-			Next: "If you expected no restore, ask the user in the message.",
+			Means: "A cluster administrator or trusted automation confirmed a revision from a backup. " +
+				"It becomes the active revision without approvals.",
+			Next: "If you did not expect a restore, contact the user in the message.",
 		},
 		{
 			Reason: EventSelectorRepaired,
-			Means: "Somebody changed the selector or the ports of a Service, or deleted the Service and created it again. " +
+			Means: "A Service's selector or ports were changed, or the Service was deleted and recreated. " +
 				"The operator routes it to the active revision again. " +
-				"After a rollback, it also takes back a Service that had been removed.",
-			Next: "Find the writer in the audit log of the API server, and stop it from changing the Service.",
+				"After a rollback, it also reclaims a Service that had been removed.",
+			Next: "Find the client in the API server's audit log, and stop it from changing the Service.",
 		},
 		{
 			Reason: EventAdoptedScaledDown,
-			Means:  "The operator has deleted the old Pods of a Deployment in spec.workloads.",
+			Means:  "The operator has deleted the adopted Pods of a Deployment in spec.workloads.",
 			Next:   "Nothing. Keep the Deployment, because it has the Pod template.",
 		},
 		{
 			Reason: EventColorRetired,
-			Means: "The operator scales the previous revision to zero, " +
-				"because its time as a rollback target is over (scaleDownDelaySeconds).",
+			Means: "The operator scales the previous revision to zero, because its time as a rollback target " +
+				"has expired (scaleDownDelaySeconds).",
 			Next: nothingToDo,
 		},
 		{
 			Reason: EventRestartStarted,
-			Means:  "Somebody requested a restart of the active Pods.",
+			Means:  "A user requested a restart of the active Pods.",
 			Next:   nothingToDo,
 		},
 		{
@@ -310,34 +312,34 @@ func EventExplanations() []Explanation {
 		},
 		{
 			Reason: EventWorkloadStartedEarly,
-			Means: "The Deployment of a new workload started Pods before the approval, and the operator ends them. " +
-				"The Release named the Deployment too late, or the webhook did not answer.",
+			Means: "A new workload's Deployment started Pods before the approval, and the operator terminates them. " +
+				"The Release listed the Deployment too late, or the webhook did not respond.",
 			Next: "Check what these Pods have done.",
 		},
 		{
 			Reason: EventSecretRotated,
-			Means: "A trusted program changed values of a Secret that people approved as rotating. " +
-				"The operator passes them to the active Pods.",
+			Means: "Trusted automation changed values of a Secret that was approved as rotating. " +
+				"The operator propagates them to the active Pods.",
 			Next: nothingToDo,
 		},
 		{
 			Reason: EventConfigRestored,
-			Means:  "Somebody changed or deleted a copy of a ConfigMap or Secret. The operator restored the approved copy.",
-			Next:   "Find the writer in the audit log of the API server, and stop it from changing the copy.",
+			Means:  "A ConfigMap or Secret snapshot was modified or deleted. The operator restored the approved snapshot.",
+			Next:   "Find the client in the API server's audit log, and stop it from changing the snapshot.",
 		},
 		{
 			Reason: EventWorkloadRestored,
 			Means: "A Deployment or CronJob of the active revision was modified or deleted. " +
 				"The operator restores the content of the active revision.",
-			Next: "Find the writer in the audit log of the API server. " +
+			Next: "Find the client in the API server's audit log. " +
 				"To change the workload, change the Release or the object in spec.workloads.",
 		},
 		{
 			Reason: EventApplicationKept,
-			Means: "Somebody deleted the Release, but not all of its Services. The active Deployment keeps serving. " +
-				"It stays protected, unless a person has set countersign.dev/leave.",
-			Next: "To continue, create the Release again. To end the application, delete its Services. To find them: " +
-				"kubectl get services -n NAMESPACE -o wide",
+			Means: "The Release was deleted, but not all of its Services. " +
+				"The active Deployment keeps serving. It stays protected, unless a user has set countersign.dev/leave.",
+			Next: "To continue, recreate the Release. " +
+				"To remove the application, delete its Services. To find them: kubectl get services -n NAMESPACE -o wide",
 		},
 		{
 			Reason: EventRiskDetected,
@@ -347,18 +349,18 @@ func EventExplanations() []Explanation {
 		},
 		{
 			Reason: EventStalled,
-			Means:  "The Release cannot continue until somebody acts. The message says what to do.",
+			Means:  "The Release needs manual intervention. The message says what to do.",
 			Next:   "Follow the message. " + seeDetails,
 		},
 		{
 			Reason: EventWriteRefused,
-			Means:  "The API server refuses a write of the operator, for example because of a quota or another admission policy.",
+			Means:  "The API server rejects a write by the operator, for example because of a quota or another admission policy.",
 			Next:   "Fix the cause in the message. The operator retries automatically.",
 		},
 	}
 }
 
-// IsRoutineEvent reports whether an Event only confirms a step that the status shows too. Unless it is a warning, the operator
+// IsRoutineEvent reports whether an Event only confirms progress that the status shows too. Unless it is a warning, the operator
 // only logs it and sends it as a notification. So a release has two Kubernetes events: at the gate, and at the switch.
 func IsRoutineEvent(reason string) bool {
 	return slices.Contains([]string{

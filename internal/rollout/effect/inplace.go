@@ -17,7 +17,7 @@ type ApplyInPlace struct {
 	// Epoch and Digest are those of the active revision. They are zero before the first promotion.
 	Epoch  int64
 	Digest string
-	// Content is what the object runs, with the copies and the pinned images. It is nil if the object already has it.
+	// Content is what the object runs, with the snapshots and the pinned images. It is nil if the object already has it.
 	// Sent is the hash of that content in both cases. It is empty if the active revision has removed the workload.
 	Content *v1alpha2.Workload
 	Sent    string

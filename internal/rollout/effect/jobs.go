@@ -28,7 +28,7 @@ import (
 // So a Job whose UID is not in the status has never run, and the operator can create it again after a crash. The
 // operator never creates a Job again once the status has its UID.
 
-// MaxJobRuns is how often the operator runs the Job of a check or step that gives no valid result.
+// MaxJobRuns is how often the operator runs a check Job or pre-promotion Job that gives no valid result.
 const MaxJobRuns = 5
 
 // jobStartsWithin is how long the containers of a Job may take to start before its check is inconclusive.
@@ -37,14 +37,14 @@ const jobStartsWithin = time.Minute
 // NetworkPolicyAdvice is the advice for a check that a NetworkPolicy may block.
 const NetworkPolicyAdvice = "If the namespace denies traffic by default, apply Countersign's config/network/allow-checks.yaml"
 
-// CreateJob creates the Job of a check or step, suspended. Its Pods use the copies in Config and the digests in Images.
+// CreateJob creates a check Job or pre-promotion Job, suspended. Its Pods use the snapshots in Config and the digests in Images.
 type CreateJob struct {
 	Name string
 	world.Task
 	Spec *v1alpha2.JobCheck
 	// HasDefaults is true if its template comes from another object, to which the API server has added its defaults.
 	HasDefaults bool
-	// Stage is empty for a step.
+	// Stage is empty for a pre-promotion Job.
 	Stage v1alpha2.CheckStage
 	// Color and Services are those of the revision.
 	Color    v1alpha2.Color
@@ -55,7 +55,7 @@ type CreateJob struct {
 	Images  []string
 }
 
-// Label returns the label that says which check or step a Job and its Pods run.
+// Label returns the label that identifies the check or pre-promotion Job that a Job and its Pods run.
 func (c CreateJob) Label() (key, value string) {
 	if c.Step != "" {
 		return v1alpha2.StepLabel, c.Step
@@ -63,7 +63,7 @@ func (c CreateJob) Label() (key, value string) {
 	return v1alpha2.CheckLabel, c.Check
 }
 
-// CreatePinJob creates a Job whose Pod shows the images behind some tags, and runs no program. See package pin.
+// CreatePinJob creates a Job whose Pod resolves image tags to digests without running any code. See package pin.
 type CreatePinJob struct {
 	Name         string
 	RevisionHash string
@@ -78,7 +78,7 @@ type StartJob struct {
 	world.Task
 }
 
-// JobPlan says how to run a check or step.
+// JobPlan says how to run a check or pre-promotion Job.
 type JobPlan struct {
 	// CreateJob has no name yet.
 	CreateJob
@@ -89,7 +89,7 @@ type JobPlan struct {
 	WaitingFor string
 }
 
-// NewJobStatus returns the status of a Job that does not exist yet. number is 0 for the first run of a step.
+// NewJobStatus returns the status of a Job that does not exist yet. number is 0 for the first run of a pre-promotion Job.
 func (plan JobPlan) NewJobStatus(rel *v1alpha2.Release, number int32) v1alpha2.JobStatus {
 	run := jobrun.Run{
 		Release: rel.Name,
@@ -104,7 +104,7 @@ func (plan JobPlan) NewJobStatus(rel *v1alpha2.Release, number int32) v1alpha2.J
 }
 
 // NextJobWrite returns the next write that starts the Job in run, and puts its UID there before the Job can run. Instead of a
-// write, it returns a problem if people have to fix something first.
+// write, it returns a problem if a user has to fix something first.
 //
 //guard:i20
 func (o *Output) NextJobWrite(plan JobPlan, run *v1alpha2.JobStatus) (write Action, problem string) {
@@ -151,7 +151,7 @@ func setResult(check *v1alpha2.CheckStatus, state v1alpha2.CheckState, message s
 	check.Message = message
 }
 
-// RunCheck takes the next step of a check that is a Job, before or after the switch, and writes its result to check.
+// RunCheck advances a Job check, before or after the switch, and writes its result to check.
 //
 //guard:i8
 func (o *Output) RunCheck(plan JobPlan, check *v1alpha2.CheckStatus) {
@@ -198,7 +198,7 @@ func (o *Output) RepeatCheck(plan JobPlan, check *v1alpha2.CheckStatus, why stri
 }
 
 // launchCheck creates or resumes the Job of a check. That write comes last, because a revision with a fix must still
-// start if the API server refuses the Job.
+// start if the API server rejects the Job.
 //
 //guard:i8
 func (o *Output) launchCheck(plan JobPlan, check *v1alpha2.CheckStatus) {

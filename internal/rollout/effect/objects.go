@@ -39,14 +39,15 @@ type Delete struct {
 	Because string
 }
 
-// Orphan replaces the owners of a Deployment, a CronJob, a copy or a stored revision. The object keeps working without the
+// Orphan replaces the owners of a Deployment, a CronJob, a snapshot or a stored revision. The object keeps working without the
 // Release, and Kubernetes deletes it with the last of its Owners, also if the operator no longer runs.
 type Orphan struct {
 	Ref
 	Owners []Ref
 	// HasEpoch is true if the object has v1alpha2.EpochAnnotation.
 	HasEpoch bool
-	// Protected keeps the labels by which the admission policies protect the object. Otherwise it belongs to people from then on.
+	// Protected keeps the labels by which the admission policies protect the object. Otherwise it is managed by its users from then
+	// on.
 	Protected bool
 }
 
@@ -56,7 +57,7 @@ type MarkDependency struct {
 	Annotations map[string]string
 }
 
-// CopyRef refers to the copy of a ConfigMap or Secret, unless somebody has changed it.
+// CopyRef refers to the snapshot of a ConfigMap or Secret, unless it was modified.
 func CopyRef(c world.Copy) Ref {
 	return Ref{Kind: string(c.Kind), Name: c.Name, UID: c.UID, ResourceVersion: c.ResourceVersion}
 }

@@ -17,9 +17,9 @@ type Output struct {
 	// in is the input of the decision. A write tests the state that the stage saw there.
 	in *world.World
 
-	// Actions are the writes. The operator stops at the first write that the API server refuses.
+	// Actions are the writes. The operator stops at the first write that the API server rejects.
 	Actions []Action
-	// LaterActions are writes that a quota could refuse. They follow the writes for the active revision, so they cannot delay a rollback.
+	// LaterActions are writes that a quota could reject. They follow the writes for the active revision, so they cannot delay a rollback.
 	LaterActions []Action
 	// LastActions are writes that nothing waits for, not even the next revision.
 	LastActions []Action

@@ -11,7 +11,7 @@ import (
 	"github.com/countersign/countersign/internal/approval"
 )
 
-// SwitchRequest is a switch that a stage asks for. Only stage traffic starts it.
+// SwitchRequest is a switch that a stage requests. Only stage traffic starts it.
 type SwitchRequest struct {
 	Reason  v1alpha2.SwitchReason
 	To      v1alpha2.RevisionStatus
@@ -48,9 +48,9 @@ type IdleColorUse struct {
 	IsPreview bool
 	// Unapproved is true while the gate is closed for such a candidate.
 	Unapproved bool
-	// StartsIrreversibleStep is true if this decision starts a step of an irreversible candidate.
+	// StartsIrreversibleStep is true if this decision starts a pre-promotion Job of an irreversible candidate.
 	StartsIrreversibleStep bool
-	// StoppedSince is when the revision in the idle color failed, or people stopped it. It is zero otherwise.
+	// StoppedSince is when the revision in the idle color failed, or a user stopped it. It is zero otherwise.
 	StoppedSince time.Time
 }
 
@@ -58,5 +58,5 @@ type IdleColorUse struct {
 type IgnoredRequest struct{ Slot, Why string }
 
 func (i IgnoredRequest) String() string {
-	return fmt.Sprintf("The break-glass request in slot %s does not count: %s", i.Slot, i.Why)
+	return fmt.Sprintf("The break-glass request with key %s does not count: %s", i.Slot, i.Why)
 }

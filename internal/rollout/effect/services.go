@@ -24,7 +24,7 @@ type DisownFields struct {
 	Entry   int
 }
 
-// EndPreview deletes a preview Service that the operator created. If people wrote it, it gets its own selector back.
+// EndPreview deletes a preview Service that the operator created. If it is user-defined, it gets its own selector back.
 func EndPreview(pv world.Preview) Action {
 	if !pv.HasManifest {
 		return Delete{
@@ -36,7 +36,7 @@ func EndPreview(pv world.Preview) Action {
 	return OrphanService{Seen: seen, Restore: servicespec.Join(pv.Manifest.Selector, nil)}
 }
 
-// PruneService deletes a Service in the place of the tool that has left it.
+// PruneService deletes a Service on behalf of the deployment tool that skipped it.
 func PruneService(svc *world.Service) Delete {
 	return Delete{
 		Ref:     Ref{Kind: Service, Name: svc.Name, UID: svc.UID},

@@ -13,7 +13,7 @@ import (
 // VerifyGate precedes an action that starts code of the candidate, and writes nothing. The operator reads the policies and
 // the configuration again, as before a switch. If they have changed, it skips all later actions.
 type VerifyGate struct {
-	// Reason is how people open the gate. BreakGlass is the request if they use break-glass.
+	// Reason is how the gate was opened. BreakGlass is the request if they use break-glass.
 	Reason     v1alpha2.SwitchReason
 	BreakGlass *approval.BreakGlassRequest
 	// Policies, Config and ValidUntil are as in ShiftTraffic.
@@ -35,7 +35,7 @@ func FindVerifyGate(actions []Action) *VerifyGate {
 // StartsCode reports whether the Decision starts code of the candidate because the gate is open.
 func (d Decision) StartsCode() bool { return FindVerifyGate(d.Actions) != nil }
 
-// GateReason returns how people open the gate for the promotion or the start in a Decision. It is empty if there is neither.
+// GateReason returns how the gate is opened for the promotion or the start in a Decision. It is empty if there is neither.
 //
 //guard:i21
 func (d Decision) GateReason() v1alpha2.SwitchReason {

@@ -37,9 +37,9 @@ type Wait struct {
 type Severity int
 
 const (
-	// Warning is a risk that stops nothing. People see it in status.warnings, and once as an event.
+	// Warning is a risk that stops nothing. It appears in status.warnings, and once as an event.
 	Warning Severity = iota
-	// Refusal is a request of a person that the operator cannot carry out. Everything else continues.
+	// Refusal is a user's request that the operator cannot carry out. Everything else continues.
 	Refusal
 	// Alarm is a fault that does not prevent a promotion, because a promotion may fix it.
 	Alarm
@@ -71,8 +71,8 @@ func (w *Wait) Briefly() *Wait {
 	return w
 }
 
-// UnlessTroubled is for a wait that ends by itself, unless Kubernetes reports trouble such as an image that does not exist. trouble is
-// empty, or begins with a colon.
+// UnlessTroubled is for a wait that ends without intervention, unless Kubernetes reports trouble such as an image that does not exist.
+// trouble is empty, or begins with a colon.
 func (w *Wait) UnlessTroubled(trouble string) *Wait {
 	if trouble == "" {
 		return w
@@ -124,13 +124,13 @@ func (o Output) FirstWait(severity Severity) *Wait {
 	return nil
 }
 
-// UnreachableAdvice names the usual reasons why checks get no answer.
+// UnreachableAdvice names the usual reasons why checks get no response.
 const UnreachableAdvice = "A lost node, a NetworkPolicy or the strict mTLS of a service mesh may block the operator. " +
 	NetworkPolicyAdvice + ". In a mesh, use a job or prometheus check"
 
 // ForeignEndpoints is an object that adds endpoints to a Service which its selector does not match.
 func ForeignEndpoints(namespace, service, object string) *Wait {
-	return NewWait(v1alpha2.ReasonForeignEndpoints, "%s sends traffic of Service %s to addresses that nobody approved", object, service).
+	return NewWait(v1alpha2.ReasonForeignEndpoints, "%s sends traffic of Service %s to unapproved addresses", object, service).
 		Advise("Ask who created it, then delete it and remove any finalizers: kubectl delete %s -n %s", object, namespace)
 }
 
@@ -159,7 +159,7 @@ func (o *Output) BlockUngoverned() {
 // WaitForOutdatedPod waits for a Pod of an earlier revision in a color. It is nil if there is none.
 func WaitForOutdatedPod(environment world.Environment) *Wait {
 	if pod := environment.RunningOutdatedPod(); pod != nil {
-		return WaitFor("Pod %s to end", pod.Name)
+		return WaitFor("Pod %s to terminate", pod.Name)
 	}
 	return nil
 }

@@ -15,7 +15,7 @@ func (AddFinalizer) Why() string      { return "a deletion of the Release has to
 func (RemoveFinalizer) Why() string   { return "the cleanup of the deleted Release is done" }
 func (RemoveAnnotations) Why() string { return "these votes or requests no longer have an effect" }
 func (StoreRevision) Why() string     { return "approvers and rollbacks need the content of this revision" }
-func (Append) Why() string            { return "auditors get an AuditRecord before the next write" }
+func (Append) Why() string            { return "an AuditRecord has to be stored before the next write" }
 func (VerifyGate) Why() string        { return "the gate has to be open before code of the candidate starts" }
 func (Orphan) Why() string {
 	return "this object outlives the deleted Release, or returns to a new one"
@@ -38,7 +38,7 @@ func (TakeBackService) Why() string {
 
 func (a MarkService) Why() string {
 	if a.Deletable {
-		return "no approved spec names this Service, so people may delete it"
+		return "no approved spec names this Service, so users may delete it"
 	}
 	return "an approved spec names this Service again"
 }
@@ -64,7 +64,7 @@ func (TerminatePod) Why() string { return "the content of this Pod is neither pr
 func (SetPodRole) Why() string { return "spec.podRoleLabel tells this Pod the role of its revision" }
 
 func (Restart) Why() string { return "the Pods of this Deployment need a restart" }
-func (RunOnce) Why() string { return "somebody requested one run of the CronJob" }
+func (RunOnce) Why() string { return "a user requested one run of the CronJob" }
 func (PauseSource) Why() string {
 	return "a change of a source must start nothing before its approval"
 }
@@ -75,9 +75,9 @@ func (ShowPods) Why() string {
 func (NarrowBudget) Why() string {
 	return "a PodDisruptionBudget has to count only the Pods that serve"
 }
-func (CreateJob) Why() string { return "a check or a step is due" }
+func (CreateJob) Why() string { return "a check or a pre-promotion Job is due" }
 func (CreatePinJob) Why() string {
-	return "people approve the images that the tags of the candidate stand for"
+	return "approvals cover the digests of the candidate's image tags"
 }
 func (StartJob) Why() string { return "the status has the UID of this Job, so it may start" }
 
@@ -85,7 +85,7 @@ func (a ApplyDeployment) Why() string {
 	if a.RevisionNumber != 0 {
 		return "this color does not have the template of the candidate"
 	}
-	return "this color has to run a stored revision, for a rollback or after somebody deleted its Deployment"
+	return "this color has to run a stored revision, for a rollback or after its Deployment was deleted"
 }
 
 func (a ApplyInPlace) Why() string {
@@ -100,15 +100,15 @@ func (a ApplyInPlace) Why() string {
 
 // ConfigMaps and Secrets.
 
-func (CopyConfig) Why() string      { return "a revision needs its own copy of this data" }
-func (RotateSecret) Why() string    { return "a trusted program has rotated values of the original" }
-func (RestoreOriginal) Why() string { return "the old Pods still use this deleted object" }
+func (CopyConfig) Why() string      { return "a revision needs its own snapshot of this data" }
+func (RotateSecret) Why() string    { return "trusted automation has rotated values of the original" }
+func (RestoreOriginal) Why() string { return "the adopted Pods still use this deleted object" }
 
 func (a MarkConfig) Why() string {
 	if a.Unused {
-		return "no revision uses this copy"
+		return "no revision uses this snapshot"
 	}
-	return "a revision uses this copy again"
+	return "a revision uses this snapshot again"
 }
 
 // Why implements Action.

@@ -27,7 +27,7 @@ const (
 // enqueueUnlessRepeated adds the record of a veto, a rotation or a lost Service, unless a record with its ID waits or was stored
 // recently. Tenants can cause all three at will, so the caller chooses an ID that their repeats share.
 //
-// For example, somebody replaces Service shop at 10:05, 10:40 and 11:10. The ID has the name and the hour, so the chain gets two
+// For example, Service shop is replaced at 10:05, 10:40 and 11:10. The ID has the name and the hour, so the chain gets two
 // records.
 //
 //guard:i22
@@ -38,7 +38,7 @@ func (t *tracker) enqueueUnlessRepeated(kind record.Type, id, user string, detai
 	t.enqueueWithinLimits(r)
 }
 
-// enqueueWithinLimits adds a record with Details, unless it repeats one. If the status has no room for it, one record with Overflow
+// enqueueWithinLimits adds a record with Details, unless it repeats one. If the status has no space for it, one record with Overflow
 // stands for all further events of its type.
 //
 //guard:i22
@@ -154,7 +154,7 @@ func (t *tracker) wasPromoted(digest string) bool {
 	return slices.ContainsFunc(t.after.History, func(entry v1alpha2.HistoryEntry) bool { return entry.Digest == digest })
 }
 
-// enqueueRotations adds records for the programs whose new values these actions write to the copy of a Secret. A candidate can name
+// enqueueRotations adds records for the controllers whose new values these actions write to a Secret snapshot. A candidate can name
 // any number of Secrets without an approval, so all Secrets that the active revision does not use share one ID.
 func (t *tracker) enqueueRotations(actions []effect.Action) {
 	active := t.after.Active
@@ -202,7 +202,7 @@ func (t *tracker) writerOfSpec() string {
 	return ""
 }
 
-// enqueueLostServices adds records for the Services of the active revision that somebody has deleted. The operator may never see
+// enqueueLostServices adds records for the active revision's deleted Services. The operator may never see
 // the moment in which a replaced Service is missing. So the status stores the UID of each Service, and this function compares them.
 func (t *tracker) enqueueLostServices() {
 	if t.in.IsDeleting() { // The record of the deletion says that the protection ends.

@@ -2,7 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // Package evidence adds the AuditRecords to a decision. It compares the status before and after the decision, so
-// no stage has to remember to ask for a record.
+// no stage has to remember to request a record.
 //
 // A promotion must not happen without its record, but a rollback must not wait for a record. So the operator
 // works in one of two orders:
@@ -10,8 +10,8 @@
 //	promotion, start, deletion   write the status, store the record, act
 //	all others                   write the status with the record in status.unrecorded, act, store the record
 //
-// A start means that new code runs before the switch: the first step of a revision, a new workload, or code that runs without
-// votes, after break-glass or the undoing of a rollback.
+// A start means that new code runs before the switch: a revision's first pre-promotion Job, a new workload, or code that runs
+// without approvals after break-glass or a reinstatement.
 //
 // A promotion also waits until all earlier records of its Release are stored. That keeps the records in order,
 // and keeps status.unrecorded short.
@@ -81,7 +81,7 @@ type tracker struct {
 	waiting []record.Record
 }
 
-// Track returns the decision with its records. The verifier is the one that has verified the receipts of the World.
+// Track returns the decision with its records. The verifier is the one that has verified the signatures of the World.
 //
 //guard:i22
 func Track(in *world.World, decision effect.Decision, verifier *receipt.Verifier) effect.Decision {

@@ -102,7 +102,7 @@ func (g *State) waitForPreparation() *effect.Wait {
 	case !g.candidateIsPrepared():
 		return cmp.Or(g.candidate.WaitBeforeDeploying(), g.candidate.WaitForPins(), g.waitForDeployment())
 	case !g.in.CopiesAreUsable(cand.Config):
-		return effect.WaitFor("the copies of ConfigMaps and Secrets").Briefly()
+		return effect.WaitFor("the ConfigMap and Secret snapshots").Briefly()
 	case g.in.StoredRevision(cand.Digest) == nil:
 		return effect.WaitFor("ControllerRevision %s", revision.ObjectName(g.in.Release.Name, cand.Digest)).Briefly()
 	}
@@ -155,7 +155,7 @@ func (g *State) waitForPods() *effect.Wait {
 	if g.candidate.HasScaledUp() && cand.ReadyTime == nil {
 		return g.candidate.WaitForScaleUp()
 	}
-	wait := effect.NewWait(v1alpha2.BlockerPods, "the Pods of the candidate").By(v1alpha2.ActorOperator)
+	wait := effect.NewWait(v1alpha2.BlockerPods, "the candidate's Pods").By(v1alpha2.ActorOperator)
 	// The hash of a first Pod has a suffix.
 	runsCandidate := func(d *world.Instance) bool { return strings.HasPrefix(d.RevisionHash, cand.RevisionHash) }
 	if !g.in.NewestEnvironment(cand.Color).All(runsCandidate) {
@@ -191,7 +191,7 @@ func (g *State) waitForResults() *effect.Wait {
 	if g.in.NotInIndex {
 		return effect.WaitFor("the ReleaseIndex to list the Release").Briefly()
 	}
-	wait := effect.NewWait(v1alpha2.BlockerChecks, "the checks before the switch%s", g.candidate.OnAllPodsPhrase())
+	wait := effect.NewWait(v1alpha2.BlockerChecks, "the pre-promotion checks%s", g.candidate.OnAllPodsPhrase())
 	if why := g.candidate.Checks.DescribeInconclusive(g.candidate.Status.Digest); why != "" {
 		return wait.Advise("%s", why).By(v1alpha2.ActorAuthors, "abort")
 	}
@@ -218,7 +218,7 @@ func (g *State) waitForRouting() *effect.Wait {
 		return effect.WaitFor("the operator to take ownership of the Services and their EndpointSlices "+
 			"(delete any EndpointSlice that does not get the label %s)", v1alpha2.ReleaseLabel).Briefly()
 	case g.traffic.IsBackingOff():
-		return effect.WaitFor("the next try. %s", g.traffic.Switch.Message)
+		return effect.WaitFor("the next retry. %s", g.traffic.Switch.Message)
 	}
 	return nil
 }

@@ -2,17 +2,17 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // Package gate is the stage that decides whether the candidate may get traffic. CountVotes evaluates the votes. PromoteIfOpen
-// asks for a switch unless there are Blockers, such as a missing approval or a check that has not passed:
+// requests a switch unless there are Blockers, such as a missing approval or a check that has not passed:
 //
 //	votes := gate.CountVotes(in, services, active, cand)
 //	cand = candidate.Proceed(cand, votes.Permits())
 //	votes = gate.PromoteIfOpen(votes, cand)
 //	if votes.SwitchRequest != nil {
 //
-// The status publishes these blockers, and the plugin, the pages and the chat only word them. So to add a kind of wait, add it to
-// one of the functions in blockers.go or people.go.
+// The status publishes these blockers, and the plugin, the web UI and chat notifications only format them. So to add a kind of wait,
+// add it to one of the functions in blockers.go or people.go.
 //
-// Steps, and Pods that start only after the approval, run new code before the switch. So they need the same
+// Pre-promotion Jobs, and Pods that start only after the approval, run new code before the switch. So they need the same
 // approvals, and the gate gives them a permit. A permit is the action VerifyGate, which makes the reconciler
 // check the approvals against the API server, as it does before a switch.
 package gate
@@ -48,7 +48,7 @@ type State struct {
 
 	// votes says for each vote whether it counts, and why not.
 	votes []v1alpha2.VoteStatus
-	// approvals is the number of filled and of required seats, such as 1/2. It is empty if no seat is required.
+	// approvals is the number of given and of required approvals, such as 1/2. It is empty if no approval is required.
 	approvals string
 	// rejected has the revision hash for each digest that has a rejection.
 	rejected map[string]string
@@ -63,7 +63,7 @@ type State struct {
 	LoneRequest *approval.BreakGlassRequest
 	// IgnoredRequests are invalid break-glass requests for the digest of the candidate.
 	IgnoredRequests []effect.IgnoredRequest
-	// SwitchRequest is the promotion that this stage asks for, or nil.
+	// SwitchRequest is the promotion that this stage requests, or nil.
 	SwitchRequest *effect.SwitchRequest
 }
 
@@ -219,8 +219,8 @@ func (g *State) describeEarlierPromotion(vote approval.Vote) string {
 	return fmt.Sprintf("The vote is for %s, which was promoted without it", promoted)
 }
 
-// VoteIsForPromotedRevision reports whether the vote in a slot is for a promoted revision. Nobody needs an event which says that
-// such a vote does not count for the next candidate.
+// VoteIsForPromotedRevision reports whether the vote in a slot is for a promoted revision. An event saying that such a vote does not
+// count for the next candidate would be noise.
 func (g *State) VoteIsForPromotedRevision(slot string) bool {
 	return slices.ContainsFunc(g.in.Votes, func(vote approval.Vote) bool {
 		return vote.Slot == slot && g.describeEarlierPromotion(vote) != ""
@@ -244,10 +244,10 @@ func (g *State) judgeBreakGlass(cand *v1alpha2.CandidateStatus) {
 	}
 }
 
-// PromotionReason says how people have allowed the promotion of the candidate: by an undo, by approvals or by break-glass.
+// PromotionReason says how the candidate's promotion was authorized: by a reinstatement, by approvals or by break-glass.
 // It is empty if they have not.
 //
-// After a use of break-glass, approvals wait until somebody has reviewed that use. Another use of break-glass does not wait.
+// After a use of break-glass, approvals wait until it has been reviewed. Another use of break-glass does not wait.
 // Only a veto stops the undoing of a rollback.
 //
 //guard:i1

@@ -39,7 +39,7 @@ func (g *State) waitsForPermission() (waits []*effect.Wait) {
 func (g *State) waitsForPolicies() (waits []*effect.Wait) {
 	verdict := g.Verdict
 	if cand := g.candidate.Status; cand.Digest == "" {
-		// Nobody can vote yet, but the policies already tell what the candidate will need.
+		// Voting is not open yet, but the policies already determine what the candidate will need.
 		subject := g.in.ApprovalSubject(cand)
 		subject.Digest = "the next one"
 		verdict = approval.Evaluate(g.in.Policies, subject, nil, g.in.Now)
@@ -59,7 +59,7 @@ func (g *State) waitsForPolicies() (waits []*effect.Wait) {
 		waits = append(waits, g.WaitForReview())
 	}
 	if len(waits) == 0 {
-		waits = append(waits, effect.WaitFor("the digest of the candidate")) // The policies require nothing else.
+		waits = append(waits, effect.WaitFor("the candidate's digest")) // The policies require nothing else.
 	}
 	return waits
 }
@@ -74,8 +74,8 @@ func (g *State) waitForDelay(delay approval.Delay, verdict approval.Verdict) *ef
 		wait.Problem = g.attestationPhrase()
 		wait.By(v1alpha2.ActorAuthors).Advise("Let the pipeline attest it, and apply its ConfigMap")
 	case v1alpha2.ReasonUnsatisfiable:
-		wait.Problem = "more people who may approve: " + MissingSeatsPhrase(verdict)
-		wait.By(v1alpha2.ActorPlatformTeam, "explain").Advise("Add people to the rule, or require fewer approvals")
+		wait.Problem = "more eligible approvers: " + MissingSeatsPhrase(verdict)
+		wait.By(v1alpha2.ActorPlatformTeam, "explain").Advise("Add approvers to the rule, or require fewer approvals")
 		g.adviseSeveralAuthors(wait)
 	case v1alpha2.ReasonOutsideWindow:
 		wait.By(v1alpha2.ActorOperator)
@@ -98,7 +98,7 @@ func (g *State) waitForDelay(delay approval.Delay, verdict approval.Verdict) *ef
 func (g *State) adviseSeveralAuthors(wait *effect.Wait) {
 	people := slices.DeleteFunc(slices.Clone(g.candidate.Status.Authors), func(user string) bool { return !g.in.People.IsPerson(user) })
 	if len(people) > 1 && g.serving.Active != nil {
-		wait.Advise("If too few people are left to approve, %s", approval.HowToResetAuthors)
+		wait.Advise("If too few approvers remain, %s", approval.HowToResetAuthors)
 	}
 }
 
@@ -127,14 +127,14 @@ func waitForWindow(verdict approval.Verdict) *effect.Wait {
 func (g *State) waitForPreconditions() *effect.Wait {
 	unmet := g.UnmetPrecondition()
 	if unmet == nil { // The operator has yet to ask, or a new leader has to ask again.
-		return effect.NewWait(v1alpha2.ReasonPreconditionNotMet, "the answers of the preconditions").By(v1alpha2.ActorOperator).Briefly()
+		return effect.NewWait(v1alpha2.ReasonPreconditionNotMet, "the precondition results").By(v1alpha2.ActorOperator).Briefly()
 	}
-	wait := effect.NewWait(v1alpha2.ReasonPreconditionNotMet, "a yes from precondition %s", unmet.Name)
+	wait := effect.NewWait(v1alpha2.ReasonPreconditionNotMet, "precondition %s to pass", unmet.Name)
 	switch unmet.State {
 	case v1alpha2.CheckFailed:
-		return wait.Advise("Do what the precondition asks for. The votes stay")
+		return wait.Advise("Satisfy the precondition. Approvals remain valid")
 	case v1alpha2.CheckInconclusive:
-		return wait.By(v1alpha2.ActorPlatformTeam).Advise("Find out why the precondition has no clear answer")
+		return wait.By(v1alpha2.ActorPlatformTeam).Advise("Find out why the precondition is inconclusive")
 	}
 	return wait.By(v1alpha2.ActorOperator)
 }
@@ -177,7 +177,7 @@ func (g *State) attestationPhrase() string {
 	return "valid attestations"
 }
 
-// MissingSeatsPhrase lists the missing approvals, with the people who can give them: "2 approvals from sre or alice".
+// MissingSeatsPhrase lists the missing approvals, with their eligible approvers: "2 approvals from sre or alice".
 func MissingSeatsPhrase(verdict approval.Verdict) string {
 	phrases := make([]string, 0, len(verdict.Missing))
 	for _, missing := range verdict.Missing {

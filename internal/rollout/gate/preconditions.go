@@ -3,8 +3,8 @@
 
 package gate
 
-// The operator asks each precondition in the background, once in each period, as long as the candidate can continue. A no counts at
-// once. A yes counts for two periods and one timeout, so that one lost answer changes nothing. With the defaults:
+// The operator asks each precondition in the background, once in each period, as long as the candidate can continue. A failure counts
+// immediately. A yes counts for two periods and one timeout, so that one lost answer changes nothing. With the defaults:
 //
 //	time  answer  the precondition
 //	0:00  no      is not met
@@ -113,7 +113,7 @@ func (g *State) readAnswer(run effect.CheckRun) (entry v1alpha2.PreconditionStat
 	case v1alpha2.CheckInconclusive:
 		entry.Message = text.Clip(result.Message, 256)
 	default:
-		entry.Message = "its last answer is too old"
+		entry.Message = "its last result is too old"
 	}
 	return entry, time.Time{}
 }

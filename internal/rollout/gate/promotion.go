@@ -19,7 +19,7 @@ import (
 	"github.com/countersign/countersign/internal/text/wording"
 )
 
-// PromoteIfOpen asks for a switch to the candidate if there is no blocker. cand is the candidate after it has used its permits.
+// PromoteIfOpen requests a switch to the candidate if there is no blocker. cand is the candidate after it has used its permits.
 //
 //guard:i1
 func PromoteIfOpen(g State, cand candidate.State) State {
@@ -57,7 +57,7 @@ func (g *State) candidateIsPrepared() bool {
 	return !g.candidate.ReinstatesWithOtherPorts()
 }
 
-// awaitsAttestations reports whether approvals have to wait, because an unread attestation could name a voter as an author.
+// awaitsAttestations reports whether approvals have to wait, because an unread attestation could name an approver as an author.
 //
 //guard:i6
 func (g *State) awaitsAttestations() bool { return g.in.Attestations.Unread > 0 && !g.bypassesVotes() }
@@ -71,7 +71,8 @@ func (g *State) bypassesVotes() bool {
 }
 
 // awaitsAuditRecords reports whether the operator cannot store the AuditRecord of a promotion now. The earlier records of the
-// Release have to be stored first. If the cluster has no room for more records, break-glass and an undo still work.
+// Release have to be stored first. If the cluster has no capacity for more AuditRecords, break-glass and a reinstatement still
+// work.
 //
 //guard:i22
 func (g *State) awaitsAuditRecords() bool {
@@ -86,7 +87,7 @@ func (g *State) waitForAuditRecords() *effect.Wait {
 	if g.in.Audit.HasBacklog {
 		return effect.WaitFor("%s", text.Sentences("the audit record of an earlier change", g.in.Audit.Failure))
 	}
-	return effect.WaitFor("room for its audit record. %s", g.in.Audit.WhyFull).By(v1alpha2.ActorPlatformTeam, "doctor")
+	return effect.WaitFor("capacity for its audit record. %s", g.in.Audit.WhyFull).By(v1alpha2.ActorPlatformTeam, "doctor")
 }
 
 // newPromotion returns the request for the switch to the candidate. It has everything that the operator needs to observe
@@ -166,8 +167,8 @@ func approversOf(verdict approval.Verdict) []string {
 	return slices.Compact(users)
 }
 
-// portsReplacedBy lists the ports that a rollback of a revision has to restore. These are the current ports of a Service, unless somebody
-// has created that Service again with other ports than the active revision had.
+// portsReplacedBy lists the ports that a rollback of a revision has to restore. These are the current ports of a Service, unless that
+// Service was recreated with other ports than the active revision had.
 func (g *State) portsReplacedBy(wanted []v1alpha2.RoutedService) (replaced []v1alpha2.RoutedService) {
 	for i := range g.in.Services {
 		svc := &g.in.Services[i]

@@ -14,7 +14,7 @@ import (
 
 // IsClosedForPods reports whether the candidate starts after its approval, and must not run now. It ignores the
 // self-test, because a new leader has not run it yet. Otherwise, each restart of the operator would stop approved Pods. For the
-// same reason, it does not wait until that leader has asked the preconditions again.
+// same reason, it does not wait until that leader has reevaluated the preconditions.
 //
 //guard:i21
 func IsClosedForPods(in *world.World, services traffic.State, active serving.State, cand candidate.State) bool {
@@ -52,7 +52,7 @@ func (g *State) Permits() candidate.Permits {
 	}
 }
 
-// MayStart reports whether the gate is open for a start: of a step, or of Pods that wait for the approval.
+// MayStart reports whether the gate is open for a start: of a pre-promotion Job, or of Pods that wait for the approval.
 // The action from Verification has to precede the action that starts them.
 //
 //guard:i21

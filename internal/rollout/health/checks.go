@@ -50,9 +50,9 @@ func (a *assessor) addCheck(check Check, ofOtherRevision []Check) {
 
 func (c Check) connects() bool { return c.Result.Unreachable&^world.NoAnswer == 0 }
 
-// compareConnections reports whether a refused or closed connection is the Pod's fault: the other revision has accepted connections for
-// a whole round of the check. A firewall or a service mesh would affect both. With nothing to compare, only a refusal by an active Pod
-// counts.
+// compareConnections reports whether a rejected or closed connection is the Pod's fault: the other revision has accepted connections for
+// a whole round of the check. A firewall or a service mesh would affect both. With nothing to compare, only "connection refused" from an
+// active Pod counts.
 //
 //guard:i11
 func (a *assessor) compareConnections(check Check, ofOtherRevision []Check) (isFaultOfPod bool) {

@@ -23,7 +23,7 @@ const (
 	headStart = time.Minute
 )
 
-// Action is what the policy asks for.
+// Action is what the policy prescribes.
 type Action int
 
 const (

@@ -8,7 +8,8 @@
 //	status.Health = health.TrackPrevious(in, status.Health, previous)
 //	verdict := health.Decide(in, status, active, previous)
 //
-// Assess applies the rules a to d of docs/concepts/rollback-policy.md, and Decide the rules e to g. Stage serving carries out the verdict, by rule h.
+// Assess applies the rules a to d of docs/concepts/rollback-policy.md, and Decide the rules e to g.
+// Stage serving carries out the verdict, by rule h.
 package health
 
 import (

@@ -189,7 +189,7 @@ func (s *State) keepInitialCronJobs() {
 }
 
 // mayRunBeforePromotion reports whether the operator runs a workload of the initial revision in place of its source. The
-// operator starts nothing that a policy would refuse without the Release.
+// operator starts nothing that a policy would deny without the Release.
 //
 //guard:i19
 func (s *State) mayRunBeforePromotion(workload v1alpha2.Workload) bool {
@@ -230,7 +230,7 @@ func (s *State) reportLostRevision() {
 		}
 	}
 	s.out.Alarm(v1alpha2.ReasonDrifted,
-		"Somebody deleted or changed ControllerRevision %s, so the operator cannot deploy the active revision",
+		"ControllerRevision %s was deleted or modified, so the operator cannot deploy the active revision",
 		revision.ObjectName(s.in.Release.Name, s.active.Digest)).
 		Advise("Apply the manifests of the active revision again, or promote a new revision")
 }
@@ -273,7 +273,7 @@ func (s *State) sync(workload *v1alpha2.Workload) v1alpha2.InPlaceStatus {
 	s.reportHealth(workload, object, &status)
 	if object.LastRunFailed {
 		s.out.Warn("The last Job of CronJob %s did not succeed", object.Name).
-			Advise("That causes no rollback. Look at its Pods: %s", s.in.PodsCommandOf(object.Slot))
+			Advise("That triggers no rollback. Inspect its Pods: %s", s.in.PodsCommandOf(object.Slot))
 	}
 	status.Message = text.Clip(status.Message, 256)
 	return status
@@ -287,7 +287,7 @@ func (s *State) sync(workload *v1alpha2.Workload) v1alpha2.InPlaceStatus {
 //
 //	wanted  stored  result
 //	A       B       The object is up to date. The status has the fingerprint A/B.
-//	A       C       Somebody changed the object. The operator restores it, and sends an event.
+//	A       C       The object was modified. The operator restores it, and sends an event.
 //	D       B       Another revision is active. The operator writes D.
 //
 //guard:i19
@@ -317,9 +317,9 @@ func (s *State) updateObject(workload *v1alpha2.Workload, object *world.Instance
 	case object.IsTerminating():
 		status.Message = "Kubernetes is deleting its " + string(workload.Kind)
 	case !s.in.CopiesAreUsable(copiesOf(wanted, s.activeContent.Config)):
-		status.Message = "a copy of a ConfigMap or Secret is missing"
+		status.Message = "a ConfigMap or Secret snapshot is missing"
 	case s.awaitsOldPods(workload):
-		status.Message = "the old Pods of Deployment " + workload.Source + " still run"
+		status.Message = "the adopted Pods of Deployment " + workload.Source + " still run"
 	default:
 		write.Content = withRestartMark(s.in, wanted, object)
 		s.replaceUntrustedPods(write.Content, object)
@@ -382,7 +382,7 @@ func changesSettings(write effect.ApplyInPlace, object *world.Instance) bool {
 }
 
 // awaitsOldPods reports whether a workload must not run beside the Pods that its source had before the Release. Only its
-// start waits. Otherwise anybody could keep a running workload at its content, by giving the source a ReplicaSet that never ends.
+// start waits. Otherwise any user could keep a running workload at its content, by giving the source a ReplicaSet that never ends.
 //
 //guard:i19
 func (s *State) awaitsOldPods(workload *v1alpha2.Workload) bool {

@@ -1,8 +1,8 @@
 // Copyright The Countersign Authors.
 // SPDX-License-Identifier: Apache-2.0
 
-// Package jobrun describes one run of a Job, for a check or a step. A run has a name, the Pods that it tests, and the variables that
-// its containers get.
+// Package jobrun describes one run of a Job, for a check or a pre-promotion Job. A run has a name, the Pods that it tests, and the
+// variables that its containers get.
 package jobrun
 
 import (

@@ -31,7 +31,7 @@ import (
 // A pipeline may delete Releases. So the objects that stay keep the labels by which the admission policies protect them, and only
 // their owners change. They lose these labels only if a person has set v1alpha2.LeaveAnnotation, or before the first promotion.
 //
-// For example, somebody deletes Release shop while Service shop selects blue, and green runs a candidate:
+// For example, a user deletes Release shop while Service shop selects blue, and green runs a candidate:
 //
 //	object                                     result
 //	Service shop                               stays as it is
@@ -113,7 +113,7 @@ func (u *State) awaitsWorkInProgress() bool {
 		u.SwitchRequest = &effect.SwitchRequest{
 			Reason:  v1alpha2.SwitchEndOverlap,
 			To:      u.serving.Active.RevisionStatus,
-			Message: "Somebody deleted the Release",
+			Message: "The Release was deleted",
 		}
 		return true
 	}
@@ -237,7 +237,7 @@ func (u *State) leaveProtectedService(svc *world.Service) {
 }
 
 // staysProtected reports whether the application stays protected without its Release. It does from the first promotion
-// until it has no routed Service any more, or a person ends the protection. A Release that somebody has just created again has no
+// until it has no routed Service any more, or a person ends the protection. A Release that was just recreated has no
 // active revision yet, and must not end the protection of what the earlier Release has left.
 //
 //guard:i17
@@ -422,7 +422,7 @@ func (u *State) leaveCopies(staying []*world.Instance, protectedDeployments []ef
 		case len(owners) > 0:
 			u.out.Do(effect.Orphan{Ref: effect.CopyRef(have), Owners: owners, Protected: protected})
 		default:
-			u.out.Do(effect.Delete{Ref: effect.CopyRef(have), Because: "somebody deleted the Release, and no Pod keeps using this copy"})
+			u.out.Do(effect.Delete{Ref: effect.CopyRef(have), Because: "the Release was deleted, and no Pod keeps using this snapshot"})
 		}
 	}
 }
@@ -443,12 +443,12 @@ func (u *State) leaveRevisions(owners []effect.Ref) {
 		if len(owners) > 0 && isNeeded {
 			u.out.Do(effect.Orphan{Ref: ref, Owners: owners, Protected: true})
 		} else {
-			u.out.Do(effect.Delete{Ref: ref, Because: "somebody deleted the Release, and this revision does not keep running"})
+			u.out.Do(effect.Delete{Ref: ref, Because: "the Release was deleted, and this revision does not keep running"})
 		}
 	}
 }
 
-// Reclaim is for a deleted Release that somebody has created again. It returns the writes with which that Release takes its objects
+// Reclaim is for a deleted Release that has been recreated. It returns the writes with which that Release takes its objects
 // from their Services. Otherwise Kubernetes would delete the active Pods with a Service.
 // The objects then have no owners, like those of a backup.
 //

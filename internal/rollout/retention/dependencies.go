@@ -13,8 +13,8 @@ import (
 	"github.com/countersign/countersign/internal/workload/pruning"
 )
 
-// warnOfPrunedObjects lists what the promoted revisions need, and warns of the objects that are gone. The operator does not create
-// them again, because somebody may have deleted a ServiceAccount to revoke its rights.
+// warnOfPrunedObjects lists what the promoted revisions need, and warns of the objects that are gone. The operator does not recreate
+// them, because an administrator may have deleted a ServiceAccount to revoke its permissions.
 func (u *State) warnOfPrunedObjects(status *v1alpha2.ReleaseStatus) {
 	u.requiredObjects = u.in.RequiredObjects(status)
 	if len(u.in.PrunedObjects) > 0 {
@@ -22,7 +22,7 @@ func (u *State) warnOfPrunedObjects(status *v1alpha2.ReleaseStatus) {
 	}
 	for _, object := range u.requiredObjects {
 		if object.Missing {
-			u.out.Warn("%s", summary.DescribeMissingObject(object)).Advise("Create it again, unless somebody deleted it on purpose")
+			u.out.Warn("%s", summary.DescribeMissingObject(object)).Advise("Recreate it, unless it was deleted on purpose")
 		}
 	}
 }
@@ -48,7 +48,7 @@ func (u *State) keepDependencies(status *v1alpha2.ReleaseStatus) {
 				u.out.DoLast(effect.MarkDependency{Ref: refOf(object), Annotations: annotations})
 			}
 		case object.Presence == pruning.Gone && u.in.IsMounted(object.ObjectName):
-			// The claim would be terminating until these Pods end. An upgrade that adds it again meanwhile would lose it.
+			// The claim would be terminating until these Pods are gone. An upgrade that adds it again meanwhile would lose it.
 		case object.Presence == pruning.Gone:
 			u.out.DoLast(effect.Delete{Ref: refOf(object), Because: "the chart no longer has this object, and no revision needs it"})
 		case object.Presence == pruning.MayRemain:

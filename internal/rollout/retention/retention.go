@@ -1,13 +1,13 @@
 // Copyright The Countersign Authors.
 // SPDX-License-Identifier: Apache-2.0
 
-// Package retention is the stage for the objects that revisions need or leave behind: copies of ConfigMaps and
-// Secrets, ControllerRevisions, Jobs and old votes. Deleting a Release must not end its traffic, so the stage
-// also hands the running application over to its Services. It keeps the list of rollbacks, vetoes and failed tests for approvers.
+// Package retention is the stage for the objects that revisions need or leave behind: ConfigMap and Secret snapshots,
+// ControllerRevisions, Jobs and old votes. Deleting a Release must not end its traffic, so the stage also hands the running
+// application over to its Services. It keeps the list of rollbacks, vetoes and failed tests for approvers.
 //
 //	Plan          restores what the revisions in the status need, and deletes the rest
 //	PlanDeletion  cleans up after a deleted Release, and makes its Services the owners of the application
-//	Reclaim       takes the application from its Services, if somebody creates the Release again
+//	Reclaim       takes the application from its Services, if the Release is recreated
 package retention
 
 import (
@@ -96,7 +96,7 @@ func Plan(in *world.World, services traffic.State, active serving.State, cand ca
 	votes.FillStatus(&status)
 
 	if u.in.RefusedWrite != "" {
-		u.out.Alarm(v1alpha2.ReasonWriteRefused, "The API server refuses a write of the operator").Advise("%s", u.in.RefusedWrite)
+		u.out.Alarm(v1alpha2.ReasonWriteRefused, "The API server rejects a write by the operator").Advise("%s", u.in.RefusedWrite)
 	}
 
 	// Keep the revisions able to run.
@@ -158,7 +158,7 @@ func (u *State) narrowBudgets() {
 		if shared.Idle == wanted {
 			u.out.Warn("PodDisruptionBudget %s does not count the right Pods, because the webhook has not changed its selector",
 				shared.Name).
-				Advise("Drain no node until the webhook works again")
+				Advise("Do not drain nodes until the webhook works again")
 		}
 	}
 }
@@ -190,8 +190,8 @@ func (u *State) warnOfAutoscaler(hpa world.Autoscaler) {
 	u.out.WakeBy(u.in.Now.Add(world.AutoscalerInterval)) // no watch reports its fix
 }
 
-// deleteOutdatedPods deletes Pods of the active and the previous revision that run something else. Somebody changed or
-// created them while an admission policy was missing. It also deletes the Pods for which the candidate would wait in vain.
+// deleteOutdatedPods deletes Pods of the active and the previous revision that run something else. They were modified or
+// created while an admission policy was missing. It also deletes the Pods for which the candidate would wait in vain.
 func (u *State) deleteOutdatedPods() {
 	for _, deployment := range u.serving.IntactInstances() {
 		u.deleteOutdatedPod(deployment)
@@ -280,7 +280,7 @@ func (u *State) restoreCopies(content v1alpha2.RevisionStatus) {
 		case originalIsUnchanged && !nameIsTaken:
 			u.out.EnsureConfigCopies([]v1alpha2.ConfigSnapshot{want})
 			u.out.RecordWarningEvent(effect.EventConfigRestored, fmt.Sprintf(
-				"Somebody changed or deleted %s %s, the copy of %s for %s. The operator restores it",
+				"%s %s, the snapshot of %s for %s, was modified or deleted. The operator restores it",
 				want.Kind, want.Copy, want.Name, content.Color))
 		default:
 			harm := "a rollback to it can fail. Restore the original"
@@ -289,7 +289,7 @@ func (u *State) restoreCopies(content v1alpha2.RevisionStatus) {
 				harm = "new Pods cannot start. Promote a new revision, or restore the original"
 			}
 			alarm := u.out.Alarm(v1alpha2.ReasonDrifted,
-				"Somebody changed or deleted %s %s, the copy of %s for %s", want.Kind, want.Copy, want.Name, content.Color).
+				"%s %s, the snapshot of %s for %s, was modified or deleted", want.Kind, want.Copy, want.Name, content.Color).
 				Advise("The original has changed too, so %s", harm)
 			// If only the name is taken, the candidate's blocker has the better advice.
 			if isActive && !originalIsUnchanged && u.LostActiveCopy == nil {
@@ -317,14 +317,14 @@ func (u *State) deleteUnusedCopies(status *v1alpha2.ReleaseStatus) {
 		switch {
 		case have.Foreign || used.Has(have.ConfigRef):
 		case have.Unused:
-			u.out.Do(effect.Delete{Ref: effect.CopyRef(have), Because: "no revision uses this copy"})
+			u.out.Do(effect.Delete{Ref: effect.CopyRef(have), Because: "no revision uses this snapshot"})
 		default:
 			u.out.Do(effect.MarkConfig{ConfigRef: have.ConfigRef, ResourceVersion: have.ResourceVersion, Unused: true})
 		}
 	}
 }
 
-// deleteJobs deletes Jobs that nobody needs: those of old revisions, earlier runs, and running Jobs of
+// deleteJobs deletes obsolete Jobs: those of old revisions, earlier runs, and running Jobs of
 // a halted candidate.
 //
 //guard:i8

@@ -96,10 +96,10 @@ func (u *State) warnOfUnapprovedRotations() {
 		case !isRotatedSecret:
 			continue
 		case !hasTrustedProgram:
-			u.out.Warn("A program rotates Secret %s, and each rotation needs an approval before the Pods get it", wanted.Name).
-				Advise("Ask the platform team to add the program to spec.trustedAutomation of each ApprovalPolicy with rules")
+			u.out.Warn("A controller rotates Secret %s, and each rotation needs an approval before the Pods get it", wanted.Name).
+				Advise("Ask the platform team to add its identity to spec.trustedAutomation of each ApprovalPolicy with rules")
 		case !wanted.Rotates:
-			u.out.Warn("A program rotates Secret %s, but this revision has fixed values, so a rotation needs an approval", wanted.Name).
+			u.out.Warn("A controller rotates Secret %s, but this revision has fixed values, so a rotation needs an approval", wanted.Name).
 				Advise("Promote the next revision before the values expire. To get one now, add an annotation to the Pod template")
 		}
 	}

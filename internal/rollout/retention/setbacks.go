@@ -36,7 +36,7 @@ var setbackKinds = []v1alpha2.SetbackKind{
 //	what happens                               setbacks                      the candidate repeats
 //	mallory rolls back shop:v2                 Rollback (shop:v2)            the rollback
 //	bob vetoes shop:v3                         Rollback, Veto (shop:v3)      the veto
-//	somebody applies shop:v2 with LEVEL=debug  Rollback, Veto                the rollback
+//	a user applies shop:v2 with LEVEL=debug    Rollback, Veto                the rollback
 //	shop:v4 passes its observation             none
 func (u *State) listSetbacks() {
 	u.setbacks = slices.Clone(u.setbacks)
@@ -203,7 +203,7 @@ func (u *State) markRepeatedSetbacks() {
 		if k := slices.IndexFunc(images, func(image string) bool { return imageref.Contains(setback.Images, image) }); k >= 0 {
 			setback.RepeatedImage = text.Clip(images[k], 512)
 		}
-		// The revision hash does not cover the digest of a tag, which somebody can have pushed again with a fix.
+		// The revision hash does not cover the digest of a tag, which may have been pushed again with a fix.
 		isSameRevision := setback.RevisionHash == cand.RevisionHash && len(setback.Images) == 0
 		setback.Repeated = isSameRevision || setback.RepeatedImage != "" || changed.HasAny(setback.Fields...)
 	}

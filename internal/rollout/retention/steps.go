@@ -22,7 +22,7 @@ func (u *State) deleteStepJobIfUnused(job *world.Job) {
 
 	if job.Done {
 		if !isListed || job.SidecarStillRuns || u.in.IsDeleting() {
-			u.out.Delete(effect.Job, job.Name, job.UID, "the Release no longer needs the Job of this step")
+			u.out.Delete(effect.Job, job.Name, job.UID, "the Release no longer needs this pre-promotion Job")
 		}
 		return
 	}
@@ -33,7 +33,7 @@ func (u *State) deleteStepJobIfUnused(job *world.Job) {
 		// The cache can miss that the Job has started, so the deletion tests its resourceVersion.
 		u.out.Do(effect.Delete{
 			Ref:     effect.Ref{Kind: effect.Job, Name: job.Name, UID: job.UID, ResourceVersion: job.ResourceVersion},
-			Because: "this step must no longer start",
+			Because: "this pre-promotion Job must no longer start",
 		})
 	}
 }

@@ -77,7 +77,7 @@ func (u *State) listUnmanagedWorkloads() {
 			u.out.Warn("%s", summary.DescribeUnmanagedWorkload(job)).Advise("Name it in a jobRef in spec.prePromotionJobs, or remove it")
 		case use != nil:
 			u.out.Warn("%s", summary.DescribeUnmanagedWorkload(job)).
-				Advise("The Release did not name it yet, or the webhook did not answer. That run does not count for %s", use)
+				Advise("The Release did not name it yet, or the webhook did not respond. That run does not count for %s", use)
 		}
 	}
 }
@@ -110,7 +110,7 @@ func (u *State) checkRoute(route *v1alpha2.UnmanagedWorkloadStatus) {
 	}
 }
 
-// warnOfWhatRollbackLeaves lasts until somebody applies other manifests than those of the revision that was rolled back.
+// warnOfWhatRollbackLeaves lasts until a user applies other manifests than those of the revision that was rolled back.
 func (u *State) warnOfWhatRollbackLeaves() {
 	rolledBack := u.candidate.RolledBack
 	if rolledBack == nil || rolledBack.RevisionHash != u.in.RevisionHash {

@@ -88,7 +88,7 @@ func TestRecordingTheAdoptedDeployment(t *testing.T) {
 			unusable + ", -adopted.copyTemplateHash, adopted.revisionHash=..."},
 		{"a Service also selects another Deployment", func(p *Case) { p.WorkloadBesideAdopted = "deployment/canary" }, unusable},
 		{"the old Pods violate the Pod Security level", func(p *Case) { p.Policies[0].PodSecurity = "restricted" },
-			"warn The old Pods do not meet the Pod Security level restricted of policy prod, so the first promotion has no rollback, wake 30s, -adopted.copyTemplateHash, -adopted.revisionHash"},
+			"warn The adopted Pods do not meet the Pod Security level restricted of policy prod, so the first promotion has no rollback, wake 30s, -adopted.copyTemplateHash, -adopted.revisionHash"},
 		{"a tool has deleted a ConfigMap of the old Pods", All(WithCopy, func(p *Case) {
 			p.InitialRevision.CopiesOfDeletedOriginals, p.Source.ReplicaSets = SettingsOnly, []world.ReplicaSet{{}}
 		}), "RestoreOriginal, event ConfigRestored, wake 30s"},
@@ -146,7 +146,7 @@ func TestScalingDownTheAdoptedDeployment(t *testing.T) {
 		{"the status lacks its ReplicaSets", notInStatus, "DeleteReplicaSet, wake 2s"},
 		{"before the first promotion", NoActive, NoEffect},
 		{"the active revision is from another Deployment", func(p *Case) { p.Revisions[0].Stored.Workloads[0].Source = "other" },
-			"warn Deployment shop ran before the Release listed it, so its old Pods keep running until the next promotion"},
+			"warn Deployment shop ran before the Release listed it, so its adopted Pods keep running until the next promotion"},
 		{"during a switch", EndpointsLag, NoEffect},
 		{"during the observation", Observed, NoEffect},
 		{"it is not paused", func(p *Case) { p.Source.Paused = false }, NoEffect},

@@ -230,9 +230,9 @@ func (s *State) whySuccessorsFail(deployment *world.Instance, successors []world
 	failsToRun := len(pods.Failures) > 0 || slices.ContainsFunc(successors, hasCrashed)
 	switch {
 	case deployment.PodsWithoutCapacity() > 0 && slices.ContainsFunc(deployment.Pods, isTerminating):
-		return nil // the Pod that was deleted last is about to free its room
+		return nil // the Pod that was deleted last is about to free its capacity
 	case deployment.PodsWithoutCapacity() > 0:
-		return effect.NewWait("", "There is no room for one more Pod of the previous revision: %s", cause)
+		return effect.NewWait("", "There is no capacity for one more Pod of the previous revision: %s", cause)
 	case failsToRun || trouble != "":
 		return effect.NewWait("", "The previous revision no longer starts: %s", cause)
 	}

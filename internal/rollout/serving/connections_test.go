@@ -72,7 +72,7 @@ func TestReplacingThePreviousPods(t *testing.T) {
 		{"the successor has crashed", All(greenHas("ABCD"), successor(func(pod *world.Pod) { pod.Faults = Crashed(1) })),
 			"warn The previous revision no longer starts: its new Pod does not stay ready"},
 		{"it has no room", All(greenHas("ABCd"), successor(func(pod *world.Pod) { pod.Unschedulable, pod.Trouble = true, "no node" })),
-			"warn There is no room for one more Pod of the previous revision: no node"},
+			"warn There is no capacity for one more Pod of the previous revision: no node"},
 		{"the active revision fails", All(greenHas("ABCd"), func(p *Case) { p.Status.Active.FailureTime = Ago(1) }), shrinks},
 		{"a rollback begins", All(greenHas("ABCD"), SwitchRequested), NoEffect},
 		{"an irreversible revision", Irreversible, NoEffect},

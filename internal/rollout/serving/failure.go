@@ -141,7 +141,7 @@ func (s *State) reportFailureWithoutPrevious(why string) {
 	alarm := s.out.Alarm(v1alpha2.ReasonRollbackImpossible, "%s", why)
 	if rolledBack := s.in.Release.Status.RolledBack; rolledBack.MayBeReinstated(s.in.Now) {
 		s.out.WakeBy(rolledBack.ReinstateDeadline.Time) // the advice changes
-		alarm.Advise("The operator never returns to a rolled-back version by itself. If that version was better, reinstate it: %s",
+		alarm.Advise("The operator never returns to a rolled-back version automatically. If that version was better, reinstate it: %s",
 			s.in.AnnotateCommand(v1alpha2.ReinstateAnnotation+"="+rolledBack.Digest))
 		return
 	}

@@ -21,12 +21,12 @@ import (
 // A revision without Pods cannot be observed, so it lends the color. For example, an autoscaler has stopped the application at night:
 //
 //	what happens            green (active)  blue                   status.active.idleColor
-//	people promote v2       v2, no Pods     v1, no Pods
-//	somebody applies v3     v2, no Pods     v3 waits for votes     Lent
+//	v2 is promoted          v2, no Pods     v1, no Pods
+//	v3 is applied           v2, no Pods     v3 waits for votes     Lent
 //	v2 starts, and crashes  v2 fails        v1 starts              Reclaimed
 //	v1 is healthier         v3 starts       v1 gets the traffic
 //
-// And a person can end the observation, so that a fix starts now.
+// And a user can end the observation period, so that a fix starts now.
 
 // KeepsPrevious reports whether a rollback of the observed revision needs the idle color. After a
 // first promotion it does not, so the next candidate need not wait.
@@ -84,8 +84,8 @@ func (s *State) canReclaimIdleColor() bool {
 	return s.in.ContentOf(target) != nil && !lacksCopy && s.idleEnvironmentOf(target).Foreign() == nil
 }
 
-// reclaimIdleColor deploys the replaced revision. Once the candidate has made room, that revision is the previous one again, and
-// the observation compares both as usual.
+// reclaimIdleColor deploys the replaced revision. Once the candidate has freed its capacity, that revision is the previous one
+// again, and the observation compares both as usual.
 //
 //guard:i1
 func (s *State) reclaimIdleColor(target v1alpha2.RevisionStatus) {
@@ -129,6 +129,6 @@ func (s *State) endObservationIfRequested() {
 	}
 	s.endObservation()
 	s.out.RecordWarningEvent(effect.EventObservationEnded, fmt.Sprintf(
-		"%s ended the observation of %s, so that the candidate starts. The operator no longer rolls back by itself",
+		"%s ended the observation of %s, so that the candidate starts. The operator no longer rolls back automatically",
 		person, wording.ShortDigest(active.Digest)))
 }

@@ -87,7 +87,7 @@ func TestEndingTheOldPodsOfWorkers(t *testing.T) {
 	}
 	const deleted = "DeleteReplicaSet, wake 2s"
 	const reported = "DeleteReplicaSet, event WorkloadStartedEarly, wake 2s"
-	const warned = "warn Deployment mail ran before the Release listed it, so its old Pods keep running until the next promotion"
+	const warned = "warn Deployment mail ran before the Release listed it, so its adopted Pods keep running until the next promotion"
 	tables.Step(t, All(withPartSource, available), terminateAdoptedPods, []Row{
 		{"the worker is available", AsIs, deleted},
 		{"the worker starts", starting, NoEffect},

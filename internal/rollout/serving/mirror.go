@@ -12,7 +12,7 @@ import (
 )
 
 // MirroredPods returns the Pods that serve in the place of a source. candidateWaits is true
-// while the candidate waits for people, or for anything else than its own start.
+// while the candidate waits for approval, or for anything other than its own start.
 func (s *State) MirroredPods(source world.Source, candidateWaits bool) mirror.Pods {
 	shown, isReplaced := s.deploymentShownBy(source, candidateWaits)
 	pods := mirror.Pods{Generation: source.Generation, Own: !isReplaced}

@@ -66,7 +66,7 @@ import (
 func (s *State) IsObserving() bool { return s.Active != nil && s.Active.CompletionTime == nil }
 
 // observeActiveRevision watches the active revision until it was healthy for observationSeconds. It rolls back if the
-// revision fails and the previous one is better, or if somebody requests a rollback.
+// revision fails and the previous one is better, or if a user requests a rollback.
 //
 //guard:i11
 func (s *State) observeActiveRevision() {
@@ -188,7 +188,7 @@ func (s *State) reportUnreachableChecks() {
 	for _, result := range s.Health.Unreachable {
 		result.State = v1alpha2.CheckInconclusive
 		s.Checks.SetResult(result)
-		s.UnreachableCheck = effect.NewWait(v1alpha2.ReasonChecksUnreachable, "Check %s gets no answer: %s", result.Name, result.Message)
+		s.UnreachableCheck = effect.NewWait(v1alpha2.ReasonChecksUnreachable, "Check %s gets no response: %s", result.Name, result.Message)
 	}
 	if s.UnreachableCheck != nil {
 		s.out.Report(effect.Alarm, s.UnreachableCheck).
@@ -322,7 +322,7 @@ func (s *State) RequiredCheckWithoutPods() string {
 }
 
 // ServiceWithoutActivePods names a Service of the active revision that is gone or selects no Pods, or is empty. The revision
-// cannot get the requests of that Service, so its checks may pass only because nobody uses it.
+// cannot get the requests of that Service, so its checks may pass only because it receives no traffic.
 //
 //guard:i3
 func (s *State) ServiceWithoutActivePods() string {

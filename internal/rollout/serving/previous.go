@@ -93,7 +93,7 @@ func (s *State) reportPrevious(assessment health.Assessment) {
 	case s.RollbackTarget() == nil:
 		problem = "It " + whyNotReady(s.in, &previous.RevisionStatus)
 	case len(assessment.Unreachable) > 0:
-		problem = fmt.Sprintf("Check %s gets no answer: %s", assessment.Unreachable[0].Name, assessment.Unreachable[0].Message)
+		problem = fmt.Sprintf("Check %s gets no response: %s", assessment.Unreachable[0].Name, assessment.Unreachable[0].Message)
 	case assessment.AwaitsResults:
 		return
 	}

@@ -68,7 +68,7 @@ func (s *State) redeployPreviousIfRequested() {
 	content := s.in.ContentOf(target)
 	switch {
 	case content == nil:
-		because := "somebody deleted or changed ControllerRevision " + revision.ObjectName(s.in.Release.Name, target.Digest)
+		because := "a client deleted or changed ControllerRevision " + revision.ObjectName(s.in.Release.Name, target.Digest)
 		s.reportImpossibleRollback(requester, active.Replaced, because).
 			Advise("To withdraw the request: %s", s.howToWithdrawRequest())
 	case idle.Foreign() != nil:
@@ -129,7 +129,7 @@ func (s *State) deployAgain(
 	// 2. Restore the copies of the ConfigMaps and Secrets.
 	canRestoreCopies := s.restoreConfigCopies(to.Config)
 	if !canRestoreCopies {
-		s.reportImpossibleRollback(requester, s.Active.Replaced, "a copy of a ConfigMap or Secret is gone, and the original has changed").
+		s.reportImpossibleRollback(requester, s.Active.Replaced, "a ConfigMap or Secret snapshot is missing, and the original has changed").
 			Advise("Restore the original, or withdraw the request: %s", s.howToWithdrawRequest())
 		return to, false
 	}
@@ -206,7 +206,7 @@ func (s *State) freeCapacityForRollback(idle world.Environment) {
 }
 
 // mayStillGetTraffic reports whether a Service of the active revision can reach the Pods of a color, now or through a
-// canceled switch. Other Services must not stop a rollback, because anybody can create them.
+// canceled switch. Other Services must not stop a rollback, because any user can create them.
 //
 //guard:i1
 func (s *State) mayStillGetTraffic(color v1alpha2.Color) bool {

@@ -18,11 +18,11 @@ import (
 	"github.com/countersign/countersign/internal/rollout/world"
 )
 
-// Restore waits for the confirmation of a revision from a backup, and then asks for a switch to it. The objects alone
+// Restore waits for the confirmation of a revision from a backup, and then requests a switch to it. The objects alone
 // prove nothing, because tenants could write them before Countersign was installed.
 //
 // A Release that returns after its deletion needs no administrator. Only the operator writes the ReleaseIndex, and its entry
-// proves that people approved the revision, and that the admission policies have protected it since.
+// proves that the revision was approved, and that the admission policies have protected it since.
 //
 //guard:i1
 func Restore(in *world.World, services traffic.State) State {
@@ -33,7 +33,7 @@ func Restore(in *world.World, services traffic.State) State {
 		s.out.Block(v1alpha2.ReasonInvalidSpec, "The operator cannot compute a digest of this revision: %v", err)
 		return s
 	}
-	if returnsAfterDeletion(in) { // a Service that somebody has created again needs the ports that people approved
+	if returnsAfterDeletion(in) { // a recreated Service needs the approved ports
 		maps.Copy(to.PortHashes, in.RevisionOfDeletedRelease.PortHashes)
 	}
 	rememberRevision(&to, in.MemoryOfDeletedRelease(&to))
@@ -72,7 +72,7 @@ func (s *State) activateRestoredRevision(restored *revision.Stored, to v1alpha2.
 	}
 	if returnsAfterDeletion(s.in) {
 		message := "The Release returned to revision " + s.in.RevisionOfDeletedRelease.Digest +
-			", which was active when somebody deleted it"
+			", which was active when it was deleted"
 		s.requestSwitch(effect.SwitchRequest{Reason: v1alpha2.SwitchRestore, To: to, Message: message})
 		return
 	}
@@ -84,7 +84,7 @@ func (s *State) activateRestoredRevision(restored *revision.Stored, to v1alpha2.
 		Message: administrator + " confirmed the restore of a backup",
 	})
 	s.out.RecordWarningEvent(effect.EventBackupRestored, fmt.Sprintf(
-		"%s confirmed that %s comes from a backup. It becomes the active revision without votes", administrator, text.Describe(to)))
+		"%s confirmed that %s comes from a backup. It becomes the active revision without approvals", administrator, text.Describe(to)))
 }
 
 // reportPendingRestore shows the restored revision in the status, and says what it waits for.
@@ -172,7 +172,7 @@ func revisionInBackup(in *world.World) (restored *revision.Stored, to v1alpha2.R
 			services[i].Backend = v1alpha2.Backend{Workload: svc.Selector[v1alpha2.WorkloadLabel], Strategy: v1alpha2.BlueGreen}
 		}
 		if approved := world.Find(content.Services, func(svc *revision.Service) bool { return svc.Name == ref.Name }); approved != nil {
-			services[i].Backend = content.Workload(approved.Workload).Backend() // Somebody may have replaced the Service.
+			services[i].Backend = content.Workload(approved.Workload).Backend() // The Service may have been replaced.
 		}
 	}
 	content.Config = in.Restore.Config
@@ -203,7 +203,7 @@ func portsInBackup(
 ) []revision.Service {
 	services := in.ServedPorts(listed, routed)
 
-	// Somebody may have replaced a Service while there was no Release. The revision keeps the approved ports of that
+	// A Service may have been replaced while there was no Release. The revision keeps the approved ports of that
 	// Service, so that the next diff shows the new ones.
 	for i, served := range services {
 		j := slices.IndexFunc(approved, func(svc revision.Service) bool { return svc.Name == served.Name })

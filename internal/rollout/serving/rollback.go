@@ -274,7 +274,7 @@ func (s *State) startRequestedRollback(to v1alpha2.RevisionStatus) {
 		return
 	}
 	candidate := s.in.Release.Status.Candidate
-	why := "Somebody applied the previous revision"
+	why := "The previous revision was reapplied"
 	if len(candidate.Authors) > 0 {
 		why += " (changes by " + text.Clip(text.List(candidate.Authors), 512) + ")"
 	}
@@ -284,7 +284,7 @@ func (s *State) startRequestedRollback(to v1alpha2.RevisionStatus) {
 	s.startRollback(to, why, v1alpha2.ByApply)
 }
 
-// reportImpossibleRollback reports why the operator cannot carry out the rollback to a digest that somebody requested.
+// reportImpossibleRollback reports why the operator cannot carry out a requested rollback to a digest.
 func (s *State) reportImpossibleRollback(requester, digest, because string) *effect.Wait {
 	return s.out.Alarm(v1alpha2.ReasonRollbackImpossible,
 		"The operator cannot roll back to %s, as %s requested, because %s", wording.ShortDigest(digest), requester, because)

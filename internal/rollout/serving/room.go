@@ -10,8 +10,9 @@ import (
 	"github.com/countersign/countersign/internal/rollout/world"
 )
 
-// These are the times since the start of a shortage at which the limit of the idle color changes. A shortage usually ends
-// by itself before the first one. The others leave time for idle Pods to terminate, and for Kubernetes to try again.
+// These are the times since the start of a shortage at which the limit of the idle color changes. A shortage usually resolves
+// without intervention before the first one. The others leave time for idle Pods to terminate, and for Kubernetes to try
+// again.
 const (
 	yieldSomeAfter = 10 * time.Second
 	yieldAllAfter  = 90 * time.Second
@@ -21,17 +22,17 @@ const (
 // makeRoom limits the idle color while active Pods wait for quota, nodes or a volume. It only sets the limit in
 // status.active.shortage. The code that scales the idle color reads it with LimitIdleReplicas.
 //
-// For example, a quota allows 8 Pods. Blue is active, and blue and green have 4 Pods each. Then an autoscaler asks for 6,
-// so 2 Pods of blue have no room:
+// For example, a quota allows 8 Pods. Blue is active, and blue and green have 4 Pods each. Then an autoscaler requests 6,
+// so 2 Pods of blue lack capacity:
 //
 //	after  limit of green  why
-//	  0s   none            The shortage may end by itself.
+//	  0s   none            The shortage may be transient.
 //	 10s   4 - 2 = 2       Green gives up as many Pods as blue lacks.
 //	 90s   0               That was not enough. During an observation, a previous revision keeps 1 Pod.
-//	210s   none            Nothing has helped, and green may have the fix. Blue keeps the room that it has got.
+//	210s   none            Nothing has helped, and green may have the fix. Blue keeps the capacity that it has gained.
 //
-// The shortage and the limit end as soon as all 6 Pods of blue have room. If the shortage gets worse, so that only 3 Pods
-// of blue have room, the times begin again.
+// The shortage and the limit end as soon as all 6 Pods of blue have capacity. If the shortage gets worse, so that only 3 Pods
+// of blue have capacity, the timers restart.
 func (s *State) makeRoom() {
 	active := s.Active
 	if active == nil {
@@ -53,11 +54,11 @@ func (s *State) makeRoom() {
 	if active.Shortage.IdleReplicas != nil && idleColorIsNeeded {
 		s.out.Warn("Pods of Deployment %s wait for quota, nodes or a volume, so the operator scales Deployment %s down for a few minutes",
 			deployment.Name, idle.Name).
-			Advise("Make room for both colors, or set spec.previewReplicas")
+			Advise("Add capacity for both colors, or set spec.previewReplicas")
 	}
 }
 
-// trackShortage notes when the shortage began or last got worse, and the largest number of active Pods with room since then.
+// trackShortage notes when the shortage began or last got worse, and the largest number of active Pods with capacity since then.
 func (s *State) trackShortage(deployment *world.Instance) {
 	now := s.in.Timestamp()
 	if s.Active.Shortage == nil {

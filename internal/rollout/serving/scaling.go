@@ -104,7 +104,7 @@ func (s *State) retirePreviousIfDue() {
 		previous.ScaleDownTime = world.WholeSeconds(s.Active.CompletionTime.Add(world.Seconds(delay)))
 	}
 	if claim := s.in.DeletedClaimOf(previous.Color); claim != "" {
-		// Until these Pods end, the claim keeps its name, so an upgrade could not create it again.
+		// Until these Pods terminate, the claim keeps its name, so an upgrade could not recreate it.
 		s.retirePrevious()
 		s.out.RecordEvent(effect.EventColorRetired,
 			fmt.Sprintf("The operator scales %s to zero, because its PersistentVolumeClaim %s was removed", previous.Color, claim))
@@ -137,7 +137,7 @@ func (s *State) canceledSwitchIsHarmless() bool {
 }
 
 // scaleDownIdleColor scales the idle color to zero when nothing needs its Pods. The Pods of a revision that failed, or
-// that people stopped, get abortScaleDownDelaySeconds. Their clients connect again only when these Pods end.
+// that people stopped, get abortScaleDownDelaySeconds. Their clients reconnect only when these Pods terminate.
 //
 //guard:i2
 func (s *State) scaleDownIdleColor(idleUse effect.IdleColorUse) {
@@ -265,7 +265,7 @@ func (s *State) syncActiveDeployments() {
 //
 //guard:i1
 func (s *State) restoreActiveDeployment(deployment *world.Instance) {
-	const deleted = "Somebody deleted the active Deployment"
+	const deleted = "The active Deployment was deleted"
 	active := s.Active
 	isInDoubt := s.IsObserving() || active.RevisionHash != s.in.RevisionHash
 	prefersRollback := !deployment.Exists && !active.Irreversible && isInDoubt && active.Health.PreviousFailureTime == nil

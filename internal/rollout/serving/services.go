@@ -61,7 +61,7 @@ func (s *State) routeNewServices() {
 		return
 	}
 	if reclaimed := s.reclaimServices(); len(reclaimed) > 0 {
-		message := "The operator takes back Service " + text.List(reclaimed) + " for the restored revision"
+		message := "The operator reclaims Service " + text.List(reclaimed) + " for the restored revision"
 		s.out.RecordWarningEvent(effect.EventSelectorRepaired, message)
 		s.requestSwitch(effect.SwitchRequest{Reason: v1alpha2.SwitchJoin, To: active.RevisionStatus, Message: message})
 	}
@@ -129,7 +129,7 @@ func (s *State) mayRouteNewServices() bool {
 // reports the Service. Otherwise it would fight another controller forever.
 const repairLimit = 3
 
-// repairDriftedServices restores selectors and ports that somebody changed, and routes Services that somebody created again.
+// repairDriftedServices restores modified selectors and ports, and routes recreated Services.
 func (s *State) repairDriftedServices() {
 	if s.Active == nil || !s.trafficIsSettled() || !s.traffic.AllCanceledSwitchesAreFenced() {
 		return
@@ -155,9 +155,9 @@ func (s *State) repairDriftedServices() {
 // still carried out a canceled switch.
 func (s *State) describeRepair(svc *world.Service) string {
 	if svc.Selects(&s.Active.RevisionStatus) && world.PortsDiffer(s.Active.Services, svc) {
-		return fmt.Sprintf("Somebody changed the ports of Service %s. The operator restores the approved ports", svc.Name)
+		return fmt.Sprintf("The ports of Service %s were changed. The operator restores the approved ports", svc.Name)
 	}
-	who := "Somebody"
+	who := "A client"
 	sw := s.traffic.Switch
 	wasCanceled := sw != nil && sw.CancelTime != nil
 	if wasCanceled && svc.Epoch == sw.Epoch && svc.Selects(&sw.To) {
@@ -167,7 +167,7 @@ func (s *State) describeRepair(svc *world.Service) string {
 	return fmt.Sprintf("%s changed the selector of Service %s. The operator restores it to %s", who, svc.Name, target)
 }
 
-// driftedServices returns the Services of the active revision that somebody changed, or deleted and created again.
+// driftedServices returns the active revision's Services that were modified, or deleted and recreated.
 func (s *State) driftedServices() []*world.Service {
 	var drifted []*world.Service
 	for i := range s.in.Services {
@@ -179,7 +179,7 @@ func (s *State) driftedServices() []*world.Service {
 	return drifted
 }
 
-// serviceHasDrifted reports whether somebody changed what the last switch wrote to a Service.
+// serviceHasDrifted reports whether another client changed what the last switch wrote to a Service.
 func (s *State) serviceHasDrifted(svc *world.Service) bool {
 	if !s.in.MayWriteSelector(svc) {
 		return false

@@ -2,9 +2,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // Package serving is the stage that watches the active revision, and keeps the previous revision ready for a
-// rollback. A rollback has to work in an emergency, so it needs no votes. Decide calls the stage three times:
+// rollback. A rollback has to work in an emergency, so it needs no approvals. Decide calls the stage three times:
 //
-//	Watch            observes the active revision, and may ask for a rollback or a repair
+//	Watch            observes the active revision, and may request a rollback or a repair
 //	CopyAdopted      runs a copy of the adopted Deployment in the color that the candidate leaves free
 //	SyncDeployments  scales, restarts and restores the Deployments of promoted revisions
 //
@@ -27,7 +27,7 @@
 //	rollback.go     the start of a rollback, and requests for one
 //	revert.go       an apply of the previous revision as such a request
 //	redeploy.go     a rollback to a revision that has no Pods any more
-//	steps.go        the effect of an irreversible step on a rollback
+//	steps.go        the effect of an irreversible pre-promotion Job on a rollback
 //	services.go     new, deleted and changed Services
 //	reclaim.go      the Services that a rollback needs again
 //	scaling.go      the Deployments of the two colors
@@ -54,7 +54,7 @@ import (
 	"github.com/countersign/countersign/internal/rollout/world"
 )
 
-// State is the state of the active revision, and of the revision to which people can roll back.
+// State is the state of the active revision, and of the revision that is the rollback target.
 type State struct {
 	// in is the input of the decision, and out collects what this stage decides.
 	in  *world.World
@@ -75,17 +75,17 @@ type State struct {
 	Checks checklist.List
 	// Health is the assessment of the active revision during its observation.
 	Health health.Assessment
-	// SwitchRequest is the rollback, the repair or the end of an overlap that this stage asks for, or nil.
+	// SwitchRequest is the rollback, the repair or the end of an overlap that this stage requests, or nil.
 	SwitchRequest *effect.SwitchRequest
 	// RolledBackRevision is the revision that a rollback replaced in this decision, or nil.
 	RolledBackRevision *v1alpha2.ActiveStatus
 	// RedeployingPrevious is true while the operator deploys the previous revision to the idle color for a
 	// rollback.
 	RedeployingPrevious bool
-	// SpecIsRollbackTarget is true if somebody has applied the previous revision again. The operator treats that as a
+	// SpecIsRollbackTarget is true if the previous revision has been reapplied. The operator treats that as a
 	// request for a rollback, and deploys no candidate.
 	SpecIsRollbackTarget bool
-	// UnreachableCheck says which check gets no answer, if the operator's own network can be the cause. Otherwise it is nil.
+	// UnreachableCheck says which check gets no response, if the operator's own network can be the cause. Otherwise it is nil.
 	UnreachableCheck *effect.Wait
 	// KnowsPods is true if this decision has looked at the Deployments, so that MirroredPods has a current result.
 	KnowsPods bool
@@ -103,7 +103,7 @@ type State struct {
 }
 
 // Watch observes the active revision from the decision to switch to it until its observation ends. If the revision
-// fails, the result asks for a rollback.
+// fails, the result requests a rollback.
 func Watch(in *world.World, services traffic.State) State {
 	s := FromStatus(in, services)
 	s.UnconfirmedRestore = nil
@@ -132,7 +132,7 @@ func Watch(in *world.World, services traffic.State) State {
 	s.repairDriftedServices()
 	s.endOverlapIfDue()
 
-	// 5. Give the promoted revisions what they lack: a ControllerRevision, a Deployment, Pods or room. The redeployment
+	// 5. Recreate missing objects of the active and previous revisions, and free capacity for pending Pods. The redeployment
 	// waits if step 4 has asked for a switch. makeRoom is last, because it must not take Pods that a rollback needs.
 	s.storeActiveRevisionIfLost()
 	s.redeployPreviousIfRequested()
@@ -147,7 +147,7 @@ func Watch(in *world.World, services traffic.State) State {
 }
 
 // SyncDeployments scales and repairs the Deployments of the active and the previous revision, after it is
-// clear whether this decision starts a promotion. The result asks for a rollback if the active Deployment is gone.
+// clear whether this decision starts a promotion. The result requests a rollback if the active Deployment is gone.
 func SyncDeployments(s State, idleUse effect.IdleColorUse, promotion *effect.SwitchRequest) State {
 	s.copyStatusFields()
 
@@ -163,7 +163,7 @@ func SyncDeployments(s State, idleUse effect.IdleColorUse, promotion *effect.Swi
 	}
 	s.promotionStarts = promotion != nil
 	if s.promotionStarts && s.Active == nil {
-		// This cannot wait for the end of the switch, because somebody may change the Deployment while traffic moves.
+		// This cannot wait for the end of the switch, because the Deployment may be modified while traffic moves.
 		s.Previous = s.Adoption.CopyAsPrevious(idleUse.Candidate.Other())
 	}
 

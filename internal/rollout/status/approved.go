@@ -23,27 +23,28 @@ func (r *report) approvedCondition() condition {
 		return conditionUnknown(v1alpha2.ReasonNoCandidate, "There is no candidate")
 	case r.serving.SpecIsRollbackTarget:
 		return conditionUnknown(v1alpha2.ReasonNoCandidate,
-			"Somebody applied the previous revision. That is a rollback, which needs no approval")
+			"The previous revision was reapplied. That is a rollback, which needs no approval")
 	case cand.Digest == "":
 		return conditionFalse(v1alpha2.ReasonProgressing,
-			"The candidate has no digest yet. You can vote when the operator has created its Deployment")
+			"The candidate has no digest yet. You can approve it once the operator has created its Deployment")
 	case cand.SpecHash != r.in.SpecHash:
 		return conditionFalse(v1alpha2.ReasonProgressing,
-			"Nobody can vote, because the candidate is from an earlier spec. The operator has not prepared the current one yet")
+			"The candidate cannot be approved or rejected, because it is from an earlier spec. "+
+				"The operator has not prepared the current one yet")
 	case r.waitsForSelfTest():
 		return conditionFalse(r.selfTestReason(), r.selfTestMessage())
 	case r.gate.PromotionReason() == v1alpha2.SwitchReinstate:
 		return conditionTrue(v1alpha2.ReasonReinstated,
-			r.status.RolledBack.AskedBy+" reinstates this revision, which people have approved before")
+			r.status.RolledBack.AskedBy+" reinstates this revision, which was approved before")
 	case r.gate.PromotionReason() == v1alpha2.SwitchBreakGlass:
 		request := r.gate.BreakGlass
 		return conditionTrue(v1alpha2.ReasonBreakGlass,
 			fmt.Sprintf("%s used break-glass to promote the candidate (%q: %q)", request.Requesters(), request.Ticket, request.Reason))
 	case verdict.Outcome == approval.Approved && r.gate.PromotionReason() == "" && len(r.status.BreakGlassReviews) > 0:
 		return conditionFalse(v1alpha2.ReasonReviewPending,
-			"All required approvals are there, but a review is missing. "+r.reviewPendingCondition().message)
+			"All required approvals are present, but a review is missing. "+r.reviewPendingCondition().message)
 	case verdict.Outcome == approval.Approved:
-		return conditionTrue(v1alpha2.ReasonQuorumMet, "All required approvals are there")
+		return conditionTrue(v1alpha2.ReasonQuorumMet, "All required approvals are present")
 	case r.needsMoreVotes() && !verdict.ApproveFrom.IsZero():
 		return conditionFalse(verdict.Reason, text.Sentences(verdict.Message, r.breakGlassMessage()))
 	case r.needsMoreVotes():
@@ -58,8 +59,8 @@ func (r *report) approvedCondition() condition {
 		))
 	case verdict.Reason == v1alpha2.ReasonPreconditionNotMet && r.gate.UnmetPrecondition() != nil:
 		return conditionFalse(verdict.Reason, text.Sentences(
-			"No further vote is needed, but precondition "+r.gate.UnmetPrecondition().Describe(),
-			"The candidate keeps its votes, and continues after a yes",
+			"No further approval is needed, but precondition "+r.gate.UnmetPrecondition().Describe(),
+			"The candidate keeps its approvals, and continues once it passes",
 			r.breakGlassMessage(),
 		))
 	case verdict.Reason == v1alpha2.ReasonUnsatisfiable:
@@ -131,7 +132,7 @@ func (r *report) reviewPendingCondition() condition {
 		first.Requesters(), first.Ticket, first.Reason, next))
 }
 
-// breakGlassMessage says why break-glass does not promote the candidate, although somebody has requested it.
+// breakGlassMessage says why break-glass does not promote the candidate, although it was requested.
 func (r *report) breakGlassMessage() string {
 	if lone := r.gate.LoneRequest; lone != nil {
 		return lone.User + " has requested break-glass. An author is unknown, so a second person has to request it too"
@@ -156,11 +157,11 @@ func (r *report) rolledBackNote() string {
 // configNote tells approvers about changes that the Release does not show.
 func (r *report) configNote() string {
 	if live := r.in.Config.Live; len(live) > 0 {
-		return fmt.Sprintf("Approvals do not cover the data of %s %s, which is not copied", live[0].Kind, live[0].Name)
+		return fmt.Sprintf("Approvals do not cover the data of %s %s, which has no snapshot", live[0].Kind, live[0].Name)
 	}
 	cand := r.status.Candidate
 	if cand != nil && cand.UnknownAuthors.Has(v1alpha2.CauseReverted) {
-		return "Somebody changed " + cand.UnknownAuthors.Only(v1alpha2.CauseReverted).String()
+		return "An unknown author changed " + cand.UnknownAuthors.Only(v1alpha2.CauseReverted).String()
 	}
 
 	changed := r.in.ChangedConfig(r.status.Active)

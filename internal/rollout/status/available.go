@@ -120,8 +120,8 @@ func (r *report) whyServiceIsUnavailable() string {
 		if r.in.JoinsActiveRevision(active, svc) {
 			return fmt.Sprintf("The operator has yet to route Service %s to the active revision", ref.Name)
 		}
-		return fmt.Sprintf("Service %s gets no traffic, because somebody created it again with "+
-			"ports that are not approved. Change the template of the Release, and get that approved", ref.Name)
+		return fmt.Sprintf("Service %s gets no traffic, because it was recreated with unapproved ports. "+
+			"Change the template of the Release, and get that approved", ref.Name)
 	}
 	return ""
 }
@@ -165,7 +165,8 @@ func (r *report) drainingNote() string {
 	if !slices.ContainsFunc(r.in.InColors(rolledBack.Color).Pods(), stillRuns) {
 		return ""
 	}
-	return fmt.Sprintf("The failed Pods of %s have not ended yet, and open connections still reach them (abortScaleDownDelaySeconds: %d)",
+	return fmt.Sprintf("The failed Pods of %s have not terminated yet, and open connections still reach "+
+		"them (abortScaleDownDelaySeconds: %d)",
 		rolledBack.Color, r.in.AbortDelaySeconds())
 }
 

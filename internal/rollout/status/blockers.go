@@ -16,7 +16,7 @@ import (
 // maxBlockers is the largest length of status.blockers. A spec can have hundreds of mistakes.
 const maxBlockers = 16
 
-// listBlockers returns the next status.blockers. Stage gate has listed them, but a switch can have started since. A refused
+// listBlockers returns the next status.blockers. Stage gate has listed them, but a switch can have started since. A rejected
 // write does not close the gate. It is in the list because it stalls the release.
 func (r *report) listBlockers() (blockers v1alpha2.Blockers) {
 	cand := r.status.Candidate

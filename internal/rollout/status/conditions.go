@@ -63,10 +63,21 @@ func (r *report) setConditions() {
 
 // ReportReadFailure returns the decision for a Release whose objects the operator cannot read. It only says so in the status.
 func ReportReadFailure(release *v1alpha2.Release, why string, now time.Time) effect.Decision {
+	message := "The operator cannot read the objects of the Release, so it neither promotes nor rolls back: " + why
+	return reportUnobserved(release, v1alpha2.ReasonReadFailed, message, "the API server to respond to a read: "+why, now)
+}
+
+// ReportUnwatched returns the decision for a Release outside the watched namespaces. It only says so in the status.
+func ReportUnwatched(release *v1alpha2.Release, why string, now time.Time) effect.Decision {
+	message := "Nothing observes, promotes or rolls back this Release, because " + why
+	return reportUnobserved(release, v1alpha2.ReasonNamespaceNotWatched, message, "the operator to watch this namespace", now)
+}
+
+func reportUnobserved(release *v1alpha2.Release, reason, message, waitingFor string, now time.Time) effect.Decision {
 	in := &world.World{Now: now, Release: *release}
 	r := &report{in: in, out: effect.NewOutput(in), status: *release.Status.DeepCopy()}
 	stalled := meta.FindStatusCondition(r.status.Conditions, v1alpha2.ConditionStalled)
-	if stalled != nil && stalled.Reason == v1alpha2.ReasonReadFailed {
+	if stalled != nil && stalled.Reason == reason {
 		return effect.Decision{Status: r.status} // the error can differ each time
 	}
 
@@ -75,15 +86,14 @@ func ReportReadFailure(release *v1alpha2.Release, why string, now time.Time) eff
 	}
 	r.in.Release.Generation = r.status.ObservedGeneration // the other conditions still describe that generation
 
-	message := "The operator cannot read the objects of the Release, so it neither promotes nor rolls back: " + why
-	r.status.WaitingFor = text.Clip("the API server to answer a read: "+why, 256)
+	r.status.WaitingFor = text.Clip(waitingFor, 256)
 	if r.status.Candidate != nil {
-		unread := blockerOf(effect.NewWait(v1alpha2.ReasonReadFailed, "%s", r.status.WaitingFor).By(v1alpha2.ActorPlatformTeam))
+		unread := blockerOf(effect.NewWait(reason, "%s", r.status.WaitingFor).By(v1alpha2.ActorPlatformTeam))
 		r.status.Blockers = slices.Insert(r.status.Blockers, 0, unread)
 	}
-	r.setCondition(v1alpha2.ConditionReady, conditionFalse(v1alpha2.ReasonReadFailed, message))
-	r.setCondition(v1alpha2.ConditionAvailable, conditionUnknown(v1alpha2.ReasonReadFailed, message))
-	r.setCondition(v1alpha2.ConditionStalled, conditionTrue(v1alpha2.ReasonReadFailed, message))
+	r.setCondition(v1alpha2.ConditionReady, conditionFalse(reason, message))
+	r.setCondition(v1alpha2.ConditionAvailable, conditionUnknown(reason, message))
+	r.setCondition(v1alpha2.ConditionStalled, conditionTrue(reason, message))
 	meta.RemoveStatusCondition(&r.status.Conditions, v1alpha2.ConditionReconciling)
 	r.listUncountedVotes()
 
@@ -91,14 +101,15 @@ func ReportReadFailure(release *v1alpha2.Release, why string, now time.Time) eff
 	return effect.Decision{Status: r.status, Events: []effect.Event{event}}
 }
 
-// listUncountedVotes adds the votes that have arrived since the last decision, so that no voter has to wonder where theirs is.
+// listUncountedVotes adds the votes that have arrived since the last decision, so that each approver can see that their vote was
+// received.
 //
 //guard:i16
 func (r *report) listUncountedVotes() {
 	for _, slot := range receipt.Slots(r.in.Release.Annotations, v1alpha2.VotePrefix) {
 		isListed := slices.ContainsFunc(r.status.Votes, func(vote v1alpha2.VoteStatus) bool { return vote.Slot == slot })
 		if !isListed && len(r.status.Votes) < approval.MaxVotes {
-			why := "The operator cannot judge this vote until it can read the objects of the Release"
+			why := "The operator cannot evaluate this vote until it can read the objects of the Release"
 			r.status.Votes = append(r.status.Votes, v1alpha2.VoteStatus{Slot: slot, Why: why})
 		}
 	}
@@ -220,7 +231,7 @@ func (r *report) stalledCondition() condition {
 	switch {
 	case r.whyRollbackIsRefused() != "":
 		return conditionTrue(v1alpha2.ReasonWriteRefused,
-			"The API server refuses a write of the rollback. Fix the cause, and the rollback continues: "+r.whyRollbackIsRefused())
+			"The API server rejects a write of the rollback. Fix the cause, and the rollback continues: "+r.whyRollbackIsRefused())
 	case r.status.Phase == v1alpha2.PhaseRollingBack:
 		return condition{} // a rollback continues whatever else is wrong
 	case r.firstFault() != nil:
@@ -240,7 +251,7 @@ func (r *report) stalledCondition() condition {
 	return condition{}
 }
 
-// whyRollbackIsRefused returns the refusal that keeps a rollback from changing its Services, or is empty. A refusal from before
+// whyRollbackIsRefused returns the API error that keeps a rollback from changing its Services, or is empty. An error from before
 // the rollback can be about any write, so it counts only if the old status already has this rollback.
 func (r *report) whyRollbackIsRefused() string {
 	sw := r.traffic.PatchingSwitch()

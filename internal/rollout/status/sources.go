@@ -142,7 +142,7 @@ func (r *report) whatServes() string {
 	case r.status.Active != nil:
 		return "Users get " + summary.VersionsOf(&r.status).Active
 	case r.availableCondition().isTrue():
-		return "The Pods from before the Release serve"
+		return "The adopted Pods serve traffic"
 	}
 	return "No version serves yet"
 }

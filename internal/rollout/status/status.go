@@ -1,9 +1,9 @@
 // Copyright The Countersign Authors.
 // SPDX-License-Identifier: Apache-2.0
 
-// Package status is the last stage. Report joins the results of the other stages, and adds what people and tools
-// read: the phase, the blockers, the conditions and the column WAITING-FOR. These fields are a summary, so no stage bases a
-// decision on them.
+// Package status is the last stage. Report joins the results of the other stages, and adds what users and clients read: the
+// phase, the blockers, the conditions and the column WAITING-FOR. These fields are a summary, so no stage bases a decision on
+// them.
 //
 // Some risks stop nothing, such as an autoscaler that has no effect. They appear in status.warnings, because a
 // warning at kubectl apply would miss objects that change later.
@@ -48,7 +48,7 @@ type report struct {
 	status v1alpha2.ReleaseStatus
 }
 
-// Report joins the results of all stages. Only people and tools read what it adds to the status.
+// Report joins the results of all stages. Only users and clients read what it adds to the status.
 func Report(
 	in *world.World,
 	faults effect.Output,
@@ -93,7 +93,7 @@ func Report(
 		active.Output(),
 		// 4. Their copies, the in-place workloads, and the deletion of unused objects.
 		cleanup.Output(),
-		// 5. The writes that a quota or an admission policy could refuse, such as storing a revision or taking over a Service.
+		// 5. The writes that a quota or an admission policy could reject, such as storing a revision or taking over a Service.
 		{Actions: active.Output().LaterActions},
 		{Actions: services.Output().LaterActions},
 		{Actions: cand.Output().LaterActions},

@@ -21,5 +21,5 @@ func (r *report) succeededStepsPhrase() string {
 	if len(names) == 0 || !waitsForPeople {
 		return ""
 	}
-	return "steps that ran: " + text.List(names)
+	return "pre-promotion Jobs that ran: " + text.List(names)
 }

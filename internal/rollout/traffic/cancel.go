@@ -14,7 +14,7 @@ import (
 )
 
 // cancelSwitch ends a promotion that was interrupted before any traffic moved, for example by a crash. The
-// approvals and the candidate can have changed since. If somebody deleted a Service meanwhile, that Service may have
+// approvals and the candidate can have changed since. If a Service was deleted meanwhile, that Service may have
 // switched before, so a break-glass still needs its review.
 //
 //guard:i7
@@ -22,7 +22,7 @@ func (t *State) cancelSwitch(sw *v1alpha2.SwitchStatus) {
 	sw.CancelTime = t.in.MicroTimestamp()
 	sw.Message = "The switch was interrupted before any traffic moved. The operator checks everything again"
 	if t.in.RefusedWrite != "" {
-		sw.Message = text.Clip("No traffic moved. The API server last refused this write: "+t.in.RefusedWrite, 1024)
+		sw.Message = text.Clip("No traffic moved. The API server last rejected this write: "+t.in.RefusedWrite, 1024)
 	}
 	t.out.RecordWarningEvent(effect.EventSwitchCanceled, sw.Message)
 
@@ -107,7 +107,7 @@ const (
 )
 
 // IsBackingOff reports whether the next promotion has to wait, because the last ones were canceled. For
-// example, another admission policy can refuse each of them.
+// example, another admission policy can deny each of them.
 //
 //guard:i18
 func (t *State) IsBackingOff() bool {

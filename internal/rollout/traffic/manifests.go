@@ -12,7 +12,7 @@ import (
 	"github.com/countersign/countersign/internal/workload/servicespec"
 )
 
-// IsNarrowingSelectors reports whether a Service has yet to select only the old Pods. Until then, a new Pod with their labels
+// IsNarrowingSelectors reports whether a Service has yet to select only the adopted Pods. Until then, a new Pod with their labels
 // would get traffic.
 //
 //guard:i1

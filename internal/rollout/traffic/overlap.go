@@ -17,7 +17,7 @@ import (
 
 // overlapSeconds returns how many seconds a switch takes between these steps. It is 0 if the colors do not change, if ports or backends
 // change, or if the Services already select both colors. It is also 0 if the color that loses the traffic has no ready Pod, or
-// if somebody changed its Deployment, or if the Services would also reach a third revision.
+// if its Deployment was modified, or if the Services would also reach a third revision.
 //
 //guard:i4
 func (t *State) overlapSeconds(request effect.SwitchRequest) int32 {

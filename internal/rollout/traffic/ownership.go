@@ -64,7 +64,7 @@ func (t *State) takeBackServices() {
 		t.takingOwnership = true
 		t.out.DoLater(write)
 		t.out.RecordWarningEvent(effect.EventSelectorRepaired,
-			"Service "+svc.Name+" differs from the one that was approved with the restored revision. The operator takes it back")
+			"Service "+svc.Name+" differs from the one that was approved with the restored revision. The operator reclaims it")
 	}
 }
 
@@ -97,7 +97,8 @@ func (t *State) takeOwnership(adopted *v1alpha2.AdoptedStatus) {
 // the candidate, the operator makes it match nothing. If the Service has other endpoints, that would be an outage, so people
 // have to change the selector.
 //
-// For example, the Pods of the first candidate have the label app=shop. The Release adopts no Deployment, and nobody owns the Service:
+// For example, the Pods of the first candidate have the label app=shop. The Release adopts no Deployment, and no Release owns the
+// Service:
 //
 //	selector  endpoints   result
 //	app=old   any         the operator takes ownership, and keeps the selector
@@ -110,7 +111,7 @@ func (t *State) takeOwnershipOf(adopted *v1alpha2.AdoptedStatus, svc *world.Serv
 	matchesCandidate := t.selectsCandidate(svc.Selector)
 	hasTraffic := t.hasOtherEndpoints(svc) || maps.Equal(svc.Selector, selectorOfOldPods(adopted, svc))
 	if t.active.PromotedPorts()[svc.Name] != "" || t.in.WasApprovedWithOtherPorts(t.active, svc) {
-		// Somebody has created an approved Service again with other ports, and admission has left its selector in place.
+		// An approved Service was recreated with other ports, and admission has left its selector in place.
 		// Treat it like a Service that would reach the candidate, and that has no traffic to lose.
 		matchesCandidate = true
 		hasTraffic = false
@@ -127,7 +128,7 @@ func (t *State) takeOwnershipOf(adopted *v1alpha2.AdoptedStatus, svc *world.Serv
 	case svc.Owner == "" && len(svc.Selector) == 0 && svc.Endpoints.Other > 0 && t.hasAdoptedPodsFor(svc):
 		// The old Pods still serve, by endpoints that Kubernetes left behind.
 		t.out.Block(v1alpha2.ReasonSelectorConflict,
-			"Service %s has no selector, so the operator cannot keep its traffic on the old Pods", svc.Name).
+			"Service %s has no selector, so the operator cannot keep its traffic on the adopted Pods", svc.Name).
 			Advise("Add the selector to its manifest again")
 	case t.selectsUnpromotedInPlace(svc):
 		t.epoch = t.nextEpoch()
@@ -138,7 +139,7 @@ func (t *State) takeOwnershipOf(adopted *v1alpha2.AdoptedStatus, svc *world.Serv
 			t.writeOwnership(effect.TakeOwnership{Seen: svc.Seen(), Epoch: svc.Epoch})
 		}
 	case selectsBlueOrGreen(svc) && adopted.Selector(svc.Name) != nil:
-		// Somebody made it select an unapproved revision instead of the adopted Deployment.
+		// It was changed to select an unapproved revision instead of the adopted Deployment.
 		t.epoch = t.nextEpoch()
 		t.writeOwnership(effect.TakeOwnership{Seen: svc.Seen(), Restore: selectorOfOldPods(adopted, svc), Epoch: t.epoch})
 	case svc.Color != "" || svc.Owner != "":
@@ -167,7 +168,7 @@ func (t *State) writeOwnership(write effect.TakeOwnership) {
 	t.out.DoLater(write)
 }
 
-// unrouteService makes a Service select nothing, after somebody made it select an unapproved revision.
+// unrouteService makes a Service select nothing, after it was changed to select an unapproved revision.
 func (t *State) unrouteService(svc *world.Service) {
 	t.epoch = t.nextEpoch()
 	t.writeOwnership(effect.TakeOwnership{Seen: svc.Seen(), Unroute: true, Epoch: t.epoch})
@@ -199,8 +200,8 @@ func (t *State) hasOtherEndpoints(svc *world.Service) bool {
 	return svc.Endpoints.Other > 0
 }
 
-// orphanServices orphans Services that neither the spec nor the active revision names. If somebody made
-// such a Service select an unapproved revision, the operator first makes it select nothing.
+// orphanServices orphans Services that neither the spec nor the active revision names. If such a Service was changed to
+// select an unapproved revision, the operator first makes it select nothing.
 func (t *State) orphanServices() {
 	for i := range t.in.Services {
 		svc := &t.in.Services[i]

@@ -27,7 +27,7 @@ func (t *State) updateSwitch() {
 	switch {
 	case sw.PatchTime != nil:
 		if !all {
-			sw.SettleTime = t.in.MicroTimestamp() // somebody changed a Service: a new switch repairs it
+			sw.SettleTime = t.in.MicroTimestamp() // a Service was modified: a new switch repairs it
 			return
 		}
 		t.settleIfEndpointsFollow(sw)
@@ -38,8 +38,8 @@ func (t *State) updateSwitch() {
 	}
 }
 
-// switchedServices reports whether all, and whether some, Services of a switch select the target. If somebody has deleted
-// each Service, all is true and some is false. So a switch is complete only if both are true.
+// switchedServices reports whether all, and whether some, Services of a switch select the target. If every Service has been
+// deleted, all is true and some is false. So a switch is complete only if both are true.
 //
 //guard:i22
 func (t *State) switchedServices(sw *v1alpha2.SwitchStatus) (all, some bool) {
@@ -57,7 +57,7 @@ func (t *State) switchedServices(sw *v1alpha2.SwitchStatus) (all, some bool) {
 }
 
 // awaitsNoService reports whether a switch has no Service to wait for. That also holds for a rollback or a repair
-// after somebody has replaced each Service of the active revision with one that has other ports.
+// after every Service of the active revision has been replaced with one that has other ports.
 func (t *State) awaitsNoService(sw *v1alpha2.SwitchStatus) bool {
 	if sw.Reason.Promotes() {
 		return len(sw.To.Services) == 0

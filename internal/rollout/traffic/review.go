@@ -99,7 +99,7 @@ func withContributors(authors []string, contributors []v1alpha2.Contributor) []s
 }
 
 // RequireReviewOfStart requires a review if break-glass starts code of the candidate in one of these actions. The review
-// is required even if somebody aborts the candidate before the switch.
+// is required even if the candidate is aborted before the switch.
 //
 //guard:i21
 func RequireReviewOfStart(t State, candidate *v1alpha2.CandidateStatus, actions []effect.Action) State {

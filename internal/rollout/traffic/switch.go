@@ -69,10 +69,10 @@ func (t *State) nextEpoch() int64 {
 	return last + 1
 }
 
-// renumberIfServiceChanged gives a switch a new epoch after somebody changed the selector or the epoch of a
+// renumberIfServiceChanged gives a switch a new epoch after another client changed the selector or the epoch of a
 // Service. The operator can only write a larger epoch.
 //
-// For example, switch 5 goes to green, but Service shop has epoch 5 and selects blue. The API server would refuse a patch
+// For example, switch 5 goes to green, but Service shop has epoch 5 and selects blue. The API server would deny a patch
 // with epoch 5. So the switch continues with epoch 6, and keeps 5 as its firstEpoch, which its AuditRecord names.
 //
 //guard:i2
@@ -85,7 +85,7 @@ func (t *State) renumberIfServiceChanged(sw *v1alpha2.SwitchStatus) {
 	t.epoch = sw.Epoch
 }
 
-// serviceChangedAfter returns a Service that somebody changed after a switch, or nil.
+// serviceChangedAfter returns a Service that was modified after a switch, or nil.
 func (t *State) serviceChangedAfter(sw *v1alpha2.SwitchStatus) *world.Service {
 	return world.Find(t.in.Services, func(svc *world.Service) bool {
 		return t.switchAppliesTo(sw, svc) && svc.Epoch >= sw.Epoch && !selectsTarget(svc, sw)

@@ -1,7 +1,7 @@
 // Copyright The Countersign Authors.
 // SPDX-License-Identifier: Apache-2.0
 
-// Package traffic is the stage that owns the Services and switches them. Other stages only ask for a switch, and
+// Package traffic is the stage that owns the Services and switches them. Other stages only request a switch, and
 // RunSwitch starts at most one switch in a decision.
 //
 // The operator can crash between two Services. So it writes each switch to status.switch before it changes any
@@ -13,11 +13,11 @@
 // A Service that is not in spec.services can select the candidate too. That causes only a warning, because
 // monitoring should reach both colors.
 //
-// # The life of a switch
+// # Lifecycle of a switch
 //
 // Each switch has a number, its epoch. The operator writes the epoch to each Service together with the selector, and an
-// admission policy refuses a switch of a Service unless its epoch grows. For example, the Services shop and admin select blue
-// since epoch 4, and people approve green. Each row shows the state after one decision and its writes:
+// admission policy denies a switch of a Service unless its epoch increases. For example, the Services shop and admin select blue
+// since epoch 4, and green is approved. Each row shows the state after one decision and its writes:
 //
 //	status.switch           shop      admin     what the decision does
 //	epoch 5, startTime      green, 5  green, 5  beginSwitch takes the next epoch, and shiftTraffic patches both Services
@@ -33,7 +33,7 @@
 //
 // If a promotion is interrupted before the first Service, the approvals may no longer hold. So the next decision cancels
 // the switch. But the old leader may only be slow, and can still send its patch with epoch 5. A fence prevents that: the
-// operator gives the Services epoch 5 and keeps their selectors, so the API server refuses the late patch.
+// operator gives the Services epoch 5 and keeps their selectors, so the API server denies the late patch.
 //
 //	epoch 5, startTime      blue, 4   blue, 4   the operator hangs before it patches shop
 //	epoch 5, cancelTime     blue, 5   blue, 5   the new leader calls cancelSwitch and fenceServices

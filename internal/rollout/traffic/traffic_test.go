@@ -173,7 +173,7 @@ func TestPromotionCarriesItsPolicies(t *testing.T) {
 func TestCancelingABreakGlass(t *testing.T) {
 	ask := func(p *Case, s *State) any {
 		s.cancelSwitch(p.Status.Switch)
-		return Says(p.Status.Switch.Message, "interrupted", "refused")
+		return Says(p.Status.Switch.Message, "interrupted", "rejected")
 	}
 	tables.Answer(t, All(Promoting, func(p *Case) {
 		p.Status.Switch.BreakGlass, p.Status.BreakGlassReviews = &v1alpha2.BreakGlassUse{ID: "a"}, []v1alpha2.PendingReview{{ID: "a", Digest: "d2"}}
@@ -181,8 +181,8 @@ func TestCancelingABreakGlass(t *testing.T) {
 		{"it has started steps", func(p *Case) { p.Status.BreakGlassReviews[0].Started = true }, "interrupted, Fence, event SwitchCanceled, switch.cancelTime=now, switch.message=..."},
 		{"another use of the digest", func(p *Case) { p.Status.BreakGlassReviews[0].ID = "b" }, "interrupted, Fence, event SwitchCanceled, switch.cancelTime=now, switch.message=..."},
 		{"it needs no review", AsIs, "interrupted, Fence, event SwitchCanceled, -breakGlassReviews, switch.cancelTime=now, switch.message=..."},
-		{"the API server refused it", func(p *Case) { p.RefusedWrite = "forbidden" },
-			"refused, Fence, event SwitchCanceled, -breakGlassReviews, switch.cancelTime=now, switch.message=..."},
+		{"the API server rejected it", func(p *Case) { p.RefusedWrite = "forbidden" },
+			"rejected, Fence, event SwitchCanceled, -breakGlassReviews, switch.cancelTime=now, switch.message=..."},
 		{"a deleted Service may have moved", ServiceGone, "interrupted, event SwitchCanceled, breakGlassReviews.d2.started=true, switch.cancelTime=now, switch.message=..."},
 		{"a Service that was not read may have moved", ServiceNotRead, "interrupted, event SwitchCanceled, breakGlassReviews.d2.started=true, switch.cancelTime=now, switch.message=..."},
 	})

@@ -9,7 +9,7 @@
 //   - has lost its approval to start, or
 //   - stays behind a Service after an update has replaced it.
 //
-// For example, people approve a new in-place workload, then veto it, and then promote a fix:
+// For example, a new in-place workload is approved and then vetoed, and a fix is promoted:
 //
 //	event            ledger                       result
 //	approval         a: Approved                  the workload starts early

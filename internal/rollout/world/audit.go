@@ -5,7 +5,7 @@ package world
 
 // Audit is what this process knows about the records for auditors.
 type Audit struct {
-	// WhyFull says why the cluster has no room for more records, or is empty.
+	// WhyFull says why the cluster has no capacity for more AuditRecords, or is empty.
 	WhyFull string
 	// Stored has the IDs of the latest records that this process has stored for the Release.
 	Stored []string

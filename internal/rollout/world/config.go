@@ -15,19 +15,19 @@ import (
 
 // Config describes the ConfigMaps and Secrets of the newest revision.
 type Config struct {
-	// Wanted are the copies that the Pod templates of the spec need.
+	// Wanted are the snapshots that the Pod templates of the spec need.
 	Wanted []v1alpha2.ConfigSnapshot
-	// Live are the originals that Pods use without a copy.
+	// Live are the originals that Pods use without a snapshot.
 	Live []v1alpha2.ConfigRef
-	// Missing lists what people have to fix before the operator can copy them. Each message
+	// Missing lists what a user has to fix before the operator can snapshot them. Each message
 	// names the field and the remedy.
 	Missing []string
 }
 
-// Original is a ConfigMap or Secret that people wrote.
+// Original is a user-managed ConfigMap or Secret.
 type Original struct {
 	configcopy.Found
-	// Hook is nil unless a tool creates the object as a hook.
+	// Hook is nil unless a deployment tool creates the object as a hook.
 	Hook *HookWrite
 	// StoredIn names the Secret that stores such a hook, if the tool has deleted the object. It is empty otherwise.
 	StoredIn string
@@ -50,7 +50,7 @@ func (w *World) ChangedConfig(active *v1alpha2.ActiveStatus) (changed []authors.
 		if before == c { // the revision covers all fields, so each difference has an author
 			continue
 		}
-		if c.Absent && !w.promotedRevisionHas(active, ref) { // nobody wrote it, and nobody deleted it
+		if c.Absent && !w.promotedRevisionHas(active, ref) { // it was neither written nor deleted
 			continue
 		}
 		change := authors.ChangedObject{Source: v1alpha2.Source{ConfigRef: ref, Hash: c.Hash}, Absent: c.Absent}
@@ -74,7 +74,7 @@ func (w *World) promotedRevisionHas(active *v1alpha2.ActiveStatus, ref v1alpha2.
 	return slices.ContainsFunc(revisions, func(r *v1alpha2.RevisionStatus) bool { return slices.ContainsFunc(r.Config, hasData) })
 }
 
-// NewConfig returns the copies that the next approval covers: those of the spec, and those of the revision that arrived.
+// NewConfig returns the snapshots that the next approval covers: those of the spec, and those of the adopted revision.
 func (w *World) NewConfig() []v1alpha2.ConfigSnapshot {
 	if w.InitialRevision == nil {
 		return w.Config.Wanted
@@ -82,7 +82,7 @@ func (w *World) NewConfig() []v1alpha2.ConfigSnapshot {
 	return slices.Concat(w.Config.Wanted, w.InitialRevision.Config)
 }
 
-// Copy is a copy, or a foreign object with its name.
+// Copy is a snapshot, or a foreign object with its name.
 type Copy struct {
 	v1alpha2.ConfigRef
 	UID, ResourceVersion string
@@ -90,19 +90,19 @@ type Copy struct {
 	Foreign bool
 	// Unused is true when the operator has marked it as unused.
 	Unused bool
-	// Hash of its data, before any rotation. Empty if nothing needs the copy.
+	// Hash of its data, before any rotation. Empty if nothing needs the snapshot.
 	Hash string
-	// Unread is true when the operator could not read its data. Then the copy is neither valid
-	// nor known to be lost.
+	// Unread is true when the operator could not read its data. Then the snapshot is neither valid nor known to be
+	// lost.
 	Unread bool
 }
 
-// CopyOf returns the object with the name of a copy, or nil.
+// CopyOf returns the object with the name of a snapshot, or nil.
 func (w *World) CopyOf(c v1alpha2.ConfigSnapshot) *Copy {
 	return Find(w.Copies, func(have *Copy) bool { return have.Kind == c.Kind && have.Name == c.Copy })
 }
 
-// CopyIsUsable reports whether a copy exists, has the expected data and is in use.
+// CopyIsUsable reports whether a snapshot exists, has the expected data and is in use.
 //
 //guard:i1
 func (w *World) CopyIsUsable(c v1alpha2.ConfigSnapshot) bool {
@@ -113,7 +113,7 @@ func (w *World) CopyIsUsable(c v1alpha2.ConfigSnapshot) bool {
 	return c.Hash != "" && have.Hash == c.Hash
 }
 
-// CopiesAreUsable reports whether all copies of a revision are valid.
+// CopiesAreUsable reports whether all snapshots of a revision are valid.
 func (w *World) CopiesAreUsable(config []v1alpha2.ConfigSnapshot) bool {
 	return !slices.ContainsFunc(config, func(c v1alpha2.ConfigSnapshot) bool { return !w.CopyIsUsable(c) })
 }
@@ -123,7 +123,7 @@ func (d *Instance) Uses(ref v1alpha2.ConfigRef) bool {
 	return slices.ContainsFunc(configcopy.Sources(d.Template), func(source configcopy.Source) bool { return source.ConfigRef == ref })
 }
 
-// KnownRevision identifies a revision of the status by its hash, and has its copies.
+// KnownRevision identifies a revision of the status by its hash, and has its snapshots.
 type KnownRevision struct {
 	Hash   string
 	Config []v1alpha2.ConfigSnapshot
@@ -151,7 +151,7 @@ func (w *World) KnownRevisions(st *v1alpha2.ReleaseStatus) (known []KnownRevisio
 	return known
 }
 
-// NeededCopies returns the copies that the next approval covers, and those of the revisions in a status.
+// NeededCopies returns the snapshots that the next approval covers, and those of the revisions in a status.
 func (w *World) NeededCopies(st *v1alpha2.ReleaseStatus) sets.Set[v1alpha2.ConfigRef] {
 	needed := sets.New[v1alpha2.ConfigRef]()
 	for _, known := range append(w.KnownRevisions(st), KnownRevision{Config: w.NewConfig()}) {
@@ -162,7 +162,7 @@ func (w *World) NeededCopies(st *v1alpha2.ReleaseStatus) sets.Set[v1alpha2.Confi
 	return needed
 }
 
-// RotatingCopies returns the rotating copies of all known revisions, each once.
+// RotatingCopies returns the rotating snapshots of all known revisions, each once.
 func (w *World) RotatingCopies() (copies []v1alpha2.ConfigSnapshot) {
 	for _, revision := range w.KnownRevisions(&w.Release.Status) {
 		for _, c := range revision.Config {
@@ -174,7 +174,7 @@ func (w *World) RotatingCopies() (copies []v1alpha2.ConfigSnapshot) {
 	return copies
 }
 
-// RotationPending reports whether the operator is about to write new values into one of the copies.
+// RotationPending reports whether the operator is about to write new values into one of the snapshots.
 func (w *World) RotationPending(config []v1alpha2.ConfigSnapshot) bool {
 	return slices.ContainsFunc(config, func(c v1alpha2.ConfigSnapshot) bool {
 		d, _ := w.Secrets.Difference(c)

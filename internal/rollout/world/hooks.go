@@ -13,23 +13,27 @@ import (
 
 // Hooks describes the Jobs that Helm or Argo CD creates before the rest of an apply.
 type Hooks struct {
-	// InNamespace are all hook Jobs that the operator has stored. OfSteps has the newest one for each step that names a hook.
+	// InNamespace are all hook Jobs that the operator has stored. OfSteps has the newest one for each pre-promotion Job that
+	// references a hook.
 	InNamespace, OfSteps []hook.Stored
 	// OfOtherReleases names the hooks that the other Releases of the namespace use. It is read only for a deletion.
 	OfOtherReleases []*v1alpha2.HookRef
-	// Writes identifies the Jobs of OfSteps, by the name in the jobRef of their step.
+	// Writes identifies the Jobs of OfSteps, by the name in their jobRef.
 	Writes map[string]HookWrite
-	// Runs are the hook Jobs with Pods that the apply of these steps can still wait for. apply.HooksToWatch names them.
+	// Runs are the hook Jobs with Pods that the apply of these pre-promotion Jobs can still wait for. apply.HooksToWatch
+	// names them.
 	Runs []HookRun
 }
 
-// HookWrite is one creation of a hook by a tool. A tool creates its hooks again in each apply, so the UID changes even if Hash does not.
+// HookWrite is one creation of a hook by a deployment tool. Helm and Argo CD recreate their hooks in each apply, so the UID changes even
+// if Hash does not.
 type HookWrite struct {
 	UID, Hash string
 	Time      time.Time
 }
 
-// HookRun is a hook Job that exists, and that no step holds. With the zero value, the Job runs or the operator could not read it.
+// HookRun is a hook Job that exists, and that no pre-promotion Job holds. With the zero value, the Job runs or the operator could not
+// read it.
 type HookRun struct {
 	Done, Succeeded bool
 	// CompletionTime is when the Job has succeeded, or zero.
@@ -40,18 +44,19 @@ type HookRun struct {
 type Apply struct {
 	// HookHashes has the hook.Hash of each Job of Spec.Hooks, by the name in its jobRef.
 	HookHashes map[string]string
-	// Kept are the hooks, ConfigMaps and Secrets that the revision takes from a known revision. The receipts in the cluster
+	// Kept are the hooks, ConfigMaps and Secrets that the revision takes from a known revision. The signatures in the cluster
 	// are about other content, or are gone.
 	Kept []v1alpha2.ConfigRef
 	// UsedHooks is the next status.usedHooks.
 	UsedHooks string
-	// HooksAreAhead is true if new hooks have arrived, but the rest of their apply has not. The spec then keeps its earlier hooks.
+	// HooksAreAhead is true if new hooks have been applied, but the rest of their apply has not. The spec then keeps its earlier
+	// hooks.
 	HooksAreAhead bool
 	// SettlesAt is until when that rest can follow. It is zero if the apply has failed.
 	SettlesAt time.Time
 }
 
-// IsHook reports whether a tool creates an object of the newest revision again in each apply.
+// IsHook reports whether a deployment tool recreates an object of the newest revision in each apply.
 func (w *World) IsHook(ref v1alpha2.ConfigRef) bool {
 	return ref.Kind == v1alpha2.JobKind || w.Originals[ref].Hook != nil || slices.Contains(w.Apply.Kept, ref)
 }

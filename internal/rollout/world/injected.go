@@ -16,7 +16,7 @@ import (
 const maxInjectedConfig = 32
 
 // InjectedConfig returns the ConfigMaps and Secrets that a mutating webhook has added to the Pods, sorted. A Pod template names only
-// copies and the objects in spec.config.live, so these are all others. Vault's agent-configmap annotation is an example:
+// snapshots and the objects in spec.config.live, so these are all others. Vault's agent-configmap annotation is an example:
 // https://developer.hashicorp.com/vault/docs/deploy/kubernetes/injector/annotations
 //
 // Without Pods, as in an application that scales to zero, it returns those in the status.

@@ -50,7 +50,7 @@ type Instance struct {
 	RestartRequest restart.Request
 	// Replicas wanted in the Deployment's spec.
 	Replicas int32
-	// Paused is true when somebody paused the Deployment. Its ReplicaSets keep Pods then that it would
+	// Paused is true when the Deployment is paused. Its ReplicaSets keep Pods then that it would
 	// replace.
 	Paused bool
 	// StatusIsCurrent is true when the status of the Deployment is for its newest spec.
@@ -75,12 +75,12 @@ type Instance struct {
 	LastRunFailed bool
 }
 
-// InitialRevision is the revision that ran when the Release arrived. Its Images are those that the old Pods report.
+// InitialRevision is the revision that ran when the Release was created. Its Images are those that the adopted Pods report.
 type InitialRevision struct {
 	revision.Revision
-	// Missing says which of its ConfigMaps and Secrets the operator cannot copy.
+	// Missing says which of its ConfigMaps and Secrets the operator cannot snapshot.
 	Missing []string
-	// CopiesOfDeletedOriginals are the copies whose original somebody has deleted, and that the spec no longer uses.
+	// CopiesOfDeletedOriginals are the snapshots whose original has been deleted, and that the spec no longer uses.
 	CopiesOfDeletedOriginals []v1alpha2.ConfigSnapshot
 }
 
@@ -95,13 +95,13 @@ type Pod struct {
 	Ready, Terminating bool
 	// CreationTime is when Kubernetes created the Pod, in whole seconds.
 	CreationTime time.Time
-	// DeletionTime is when somebody deleted the Pod, if it is Terminating.
+	// DeletionTime is when the Pod was deleted, if it is Terminating.
 	DeletionTime time.Time
 	// GracePeriod is how long after that time its node has to kill it. It is zero after a forced deletion.
 	GracePeriod time.Duration
 	// DeclaredGracePeriod is the terminationGracePeriodSeconds of a Terminating Pod. A deletion can request any other value.
 	DeclaredGracePeriod time.Duration
-	// OnLostNode is true if it is not ready only because its node does not answer.
+	// OnLostNode is true if it is not ready only because its node is unreachable.
 	OnLostNode bool
 	// Ended is true when it has succeeded or failed. Then it gets no more traffic.
 	Ended bool
@@ -122,7 +122,7 @@ type Pod struct {
 	// Images that its containers run, by container: as the Pod names them if that has a
 	// digest, or else as the kubelet reports them. Empty before a container starts.
 	Images map[string]string
-	// UncopiedConfig has the ConfigMaps and Secrets that it uses directly, instead of a copy.
+	// UncopiedConfig has the ConfigMaps and Secrets that it uses directly, instead of a snapshot.
 	UncopiedConfig []v1alpha2.ConfigRef
 }
 

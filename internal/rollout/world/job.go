@@ -9,15 +9,15 @@ import (
 	"github.com/countersign/countersign/api/v1alpha2"
 )
 
-// Task says what a Job is for: a check or a step of one digest. Exactly one of Check and Step has a name.
+// Task says what a Job is for: a check or a pre-promotion Job of one digest. Exactly one of Check and Step has a name.
 type Task struct{ Check, Step, Digest string }
 
-// TaskOf returns the Task of a step in the status.
+// TaskOf returns the Task of a pre-promotion Job in the status.
 func TaskOf(step *v1alpha2.PrePromotionJobStatus) Task {
 	return Task{Step: step.Name, Digest: step.Digest}
 }
 
-// Job is the Job of a check or step, or a foreign Job with the name of one.
+// Job is a check Job or pre-promotion Job, or a foreign Job with the name of one.
 type Job struct {
 	Name, UID, ResourceVersion string
 	Task
@@ -47,7 +47,7 @@ type Job struct {
 	// Done is true when it has finished. If it has not Succeeded, Reason says why.
 	Done, Succeeded bool
 	Reason          string
-	// TestFailed is true if a container of its template is known to have failed by itself.
+	// TestFailed is true if a container of its template is known to have failed on its own.
 	TestFailed bool
 	// Interrupted is true if Kubernetes or a person stopped one of its Pods.
 	Interrupted bool
@@ -57,7 +57,7 @@ type Job struct {
 	SidecarStillRuns bool
 	// Trouble is why its Pods cannot run, or why they failed.
 	Trouble string
-	// Logs are the last lines that a failed container of a step wrote.
+	// Logs are the last lines that a failed container of a pre-promotion Job wrote.
 	Logs string
 }
 

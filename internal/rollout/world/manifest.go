@@ -13,7 +13,7 @@ import (
 	"github.com/countersign/countersign/internal/workload/servicespec"
 )
 
-// Manifest is what people wrote for a Service. Package servicespec says how it is recorded.
+// Manifest is a Service as its manifest defines it. Package servicespec says how it is recorded.
 type Manifest struct {
 	// Selector has none of the operator's keys.
 	Selector map[string]string
@@ -65,7 +65,7 @@ func (w *World) changedServices(active *v1alpha2.ActiveStatus) (changed []author
 }
 
 // hasApprovedPorts reports whether people approved a Service with the active revision. They did not if it has joined that
-// revision later, or if somebody has created it again with other ports.
+// revision later, or if it was recreated with other ports.
 //
 //guard:i6
 func (w *World) hasApprovedPorts(active *v1alpha2.ActiveStatus, svc *Service) bool {
@@ -88,7 +88,7 @@ func (w *World) SelectorKeysFor(selector map[string]string, slot v1alpha2.Slot) 
 	return sharedKeys(keys, w.Instance(slot).Template.Labels)
 }
 
-// SelectorMissesPods reports whether a selector has a key of people that the Pods in a slot lack.
+// SelectorMissesPods reports whether a selector has a user-defined key that the Pods in a slot lack.
 func (w *World) SelectorMissesPods(selector map[string]string, slot v1alpha2.Slot) bool {
 	own, _ := servicespec.Split(selector)
 	return w.Instance(slot).Exists && len(own) > len(w.SelectorKeysFor(own, slot))

@@ -68,7 +68,7 @@ func (w *World) ServingReplicas(active *v1alpha2.ActiveStatus, workload string) 
 	return max(wanted, SizeBeforeStop(active, running))
 }
 
-// WantsNoPods reports whether people or an autoscaler have scaled a workload to zero.
+// WantsNoPods reports whether a user or an autoscaler has scaled a workload to zero.
 func (w *World) WantsNoPods(workload string) bool {
 	return w.ServingReplicas(w.Release.Status.Active, workload) == 0
 }

@@ -16,7 +16,7 @@ import (
 )
 
 // Requester is the user who set an annotation to this value, as admission recorded it. It is
-// empty if nobody did.
+// empty if there is no such user.
 //
 //guard:i1
 func (w *World) Requester(key, value string) string {
@@ -35,7 +35,7 @@ func (w *World) AnnotationWriter(key string) string {
 	return text.Clip(w.Release.Annotations[key+v1alpha2.RequesterSuffix], 253)
 }
 
-// CommentInSlot returns the comment on a vote. Admission lets only the voter write it.
+// CommentInSlot returns the comment on a vote. Admission lets only the approver write it.
 func (w *World) CommentInSlot(slot string) string {
 	return text.Clip(w.Release.Annotations[v1alpha2.CommentPrefix+slot], 512)
 }
@@ -87,7 +87,8 @@ func (w *World) IrreversibleWarning() string {
 		return ""
 	}
 	if len(w.Spec.Steps()) > 0 {
-		return "The candidate is marked irreversible: from the start of its first step, the operator does not roll back automatically"
+		return "The candidate is marked irreversible: " +
+			"from the start of its first pre-promotion Job, the operator does not roll back automatically"
 	}
 	return "The candidate is marked irreversible: after the switch, the operator does not roll back automatically"
 }

@@ -70,7 +70,7 @@ func (w *World) RequiredObjects(status *v1alpha2.ReleaseStatus) (required []v1al
 	return required
 }
 
-// ActiveLacksObject reports whether somebody has deleted an object without which the active revision cannot start a Pod.
+// ActiveLacksObject reports whether an object that the active revision needs to start a Pod has been deleted.
 func (w *World) ActiveLacksObject() bool {
 	if len(w.PrunedObjects) == 0 {
 		return false
@@ -79,7 +79,7 @@ func (w *World) ActiveLacksObject() bool {
 	return slices.ContainsFunc(w.RequiredObjects(&w.Release.Status), isMissing)
 }
 
-// DeletedClaimOf names a PersistentVolumeClaim of a color that somebody has deleted, or that its chart no longer has. It is empty if
+// DeletedClaimOf names a color's PersistentVolumeClaim that has been deleted, or that its chart no longer has. It is empty if
 // there is no such claim.
 func (w *World) DeletedClaimOf(color v1alpha2.Color) string {
 	for _, deployment := range w.InColors(color) {
@@ -110,7 +110,7 @@ func claimsOf(pod *corev1.PodSpec) (claims []ObjectName) {
 	return claims
 }
 
-// ObjectsThatPodsNeed lists the objects that the workloads of a spec name, except for those that the operator copies. The
+// ObjectsThatPodsNeed lists the objects that the workloads of a spec name, except for those that the operator snapshots. The
 // result can have duplicates.
 func ObjectsThatPodsNeed(spec resolved.Spec) (objects []ObjectName) {
 	for _, workload := range spec.Workloads {

@@ -18,13 +18,13 @@ import (
 // Restore is the revision from a backup that the Services select.
 type Restore struct {
 	Color v1alpha2.Color
-	// Config are the copies that its Pods use, with the hashes of their data in this cluster.
+	// Config are the snapshots that its Pods use, with the hashes of their data in this cluster.
 	Config []v1alpha2.ConfigSnapshot
 	// Stored is the revision that the backup has for the Deployment of that color, or nil.
 	Stored *revision.Stored
-	// Missing is a copy that the backup did not have, or the zero value.
+	// Missing is a snapshot that the backup did not have, or the zero value.
 	Missing v1alpha2.ConfigRef
-	// Confirmed is the digest that the user ConfirmedBy has confirmed, verified by its receipt.
+	// Confirmed is the digest that the user ConfirmedBy has confirmed, verified by its signature.
 	Confirmed, ConfirmedBy string
 }
 
@@ -127,8 +127,8 @@ func (w *World) RestoredEnvironment(color v1alpha2.Color) Environment {
 }
 
 // RestoredRevision returns the revision that the Deployment of a backup runs, without its ConfigMaps, Secrets and Services. If the
-// backup lacks that revision, it comes from the running objects. Checks and settings then have their defaults, because nobody
-// may have approved those of the spec.
+// backup lacks that revision, it comes from the running objects. Checks and settings then have their defaults, because those of
+// the spec may be unapproved.
 //
 //guard:i1
 func (w *World) RestoredRevision() revision.Revision {
@@ -172,7 +172,7 @@ func (d *Instance) AsWorkload() v1alpha2.Workload {
 	return *workload
 }
 
-// RestoredDeployment returns the Deployment by which people and the operator recognize a restored revision: the first one of its
+// RestoredDeployment returns the Deployment by which users and the operator recognize a restored revision: the first one of its
 // color, or else one behind a Service.
 func (w *World) RestoredDeployment() *Instance {
 	if environment := w.RestoredEnvironment(w.Restore.Color); len(environment) > 0 {

@@ -26,13 +26,13 @@ type CheckFault uint8
 const (
 	// WrongAnswer: the Pod answered, but not as expected.
 	WrongAnswer CheckFault = 1 << iota
-	// Refused: nothing listens on the port, or a firewall rejects the connection.
+	// `Refused`: nothing listens on the port, or a firewall rejects the connection.
 	Refused
 	// NoAnswer: the Pod accepted the connection, and did not respond in time.
 	NoAnswer
 	// Closed: the connection ended without a response. A service mesh does that to clients outside the mesh.
 	Closed
-	// Unreachable: the connection was neither accepted nor refused.
+	// Unreachable: the connection was neither accepted nor rejected.
 	Unreachable
 
 	// Silence are the faults that the network can cause before a Pod has any traffic.
@@ -63,20 +63,20 @@ type CheckResult struct {
 	PassedFrom, PassedUntil time.Time
 	// Pod is the Pod that caused the last failure, or empty.
 	Pod string
-	// Version is that of the run, and Answer is its last clear answer. Only a precondition has an Answer. Its State is that of its last
-	// request alone.
+	// Version is that of the run, and Answer is its last conclusive result. Only a precondition has an Answer. Its State is that of its
+	// last request alone.
 	Version string
 	Answer  Answer
 }
 
-// Answer is a yes or a no from an HTTP API. The zero value means that there is none.
+// Answer is a pass or fail result from an HTTP API. The zero value means that there is none.
 type Answer struct {
 	Yes bool
-	// Time is when the operator asked.
+	// Time is when the operator sent the request.
 	Time time.Time
 	// Shows is the result of that expression, as one short line.
 	Shows string
-	// Hash is sha256:... of the body of the answer. With several requests, it covers their bodies in order.
+	// Hash is sha256:... of the response body. With several requests, it covers their bodies in order.
 	Hash string
 }
 

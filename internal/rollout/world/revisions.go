@@ -24,7 +24,7 @@ type RevisionObject struct {
 	// Stored is nil unless the status has its digest. Invalid is true if its data does not have that digest.
 	Stored  *revision.Stored
 	Invalid bool
-	// Restored is true if a tool has restored it from a backup.
+	// Restored is true if it was restored from a backup.
 	Restored bool
 }
 
@@ -56,7 +56,7 @@ func (w *World) SealRevision(r revision.Revision, before string) (*revision.Stor
 	return r.Seal()
 }
 
-// SecretKeysOf describes the Secrets among some copies key by key. A copy keeps the description with which it was first
+// SecretKeysOf describes the Secrets among some snapshots key by key. A snapshot keeps the description with which it was first
 // stored, so a rotation changes no digest.
 //
 //guard:i1
@@ -102,7 +102,7 @@ func (w *World) NewestRevision() revision.Revision {
 	return newest
 }
 
-// The ports that a Service began with have an empty hash. If somebody has created the Service again with other ports, that is true of two
+// The ports that a Service began with have an empty hash. If the Service was recreated with other ports, that is true of two
 // lists of ports. hidesWaitingPorts reports whether a change between these lists would pass for the active revision.
 //
 //guard:i1
@@ -170,7 +170,7 @@ func (w *World) ContentOf(of *v1alpha2.RevisionStatus) *revision.Revision {
 	return &r
 }
 
-// InitialSpec returns the spec with the content that its sources ran when the Release arrived, and with the hashes of that
+// InitialSpec returns the spec with the content that its sources ran when the Release was created, and with the hashes of that
 // content. ran is false if none of them ran anything. A workload keeps the content that the operator first stored for it,
 // unless its adopted Pods have another template now.
 //

@@ -110,7 +110,7 @@ func (w *World) HasPresentWorkload(service string) bool {
 	return svc.Exists && len(svc.Manifest.Selector) == 0 && !w.Spec.IsAbsent(svc.Workload)
 }
 
-// ManifestPorts returns the ports that people wrote last for the Service.
+// ManifestPorts returns the ports in the Service's latest manifest.
 func (s *Service) ManifestPorts() []corev1.ServicePort {
 	return v1alpha2.RoutedService{SwitchedPorts: s.Manifest.Ports}.ApprovedPorts(s.Ports)
 }
@@ -125,9 +125,9 @@ func (s *Service) backendAmong(workloads []v1alpha2.Workload) v1alpha2.Backend {
 	return v1alpha2.Backend{}
 }
 
-// NewestBackendOf returns the workload behind a Service in the newest revision. A selector matches nothing if people leave it to the
-// operator, or while an apply changes the labels. The Service then keeps its backend, and a new one gets the first Deployment.
-// The selector of an unlisted Service chooses nothing, because no approval covers it.
+// NewestBackendOf returns the workload behind a Service in the newest revision. A selector matches nothing if the manifest leaves it to
+// the operator, or while an apply changes the labels. The Service then keeps its backend, and a new one gets the first Deployment. The
+// selector of an unlisted Service chooses nothing, because no approval covers it.
 //
 //guard:i4
 func (w *World) NewestBackendOf(svc *Service) v1alpha2.Backend {

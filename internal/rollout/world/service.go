@@ -27,10 +27,10 @@ type Service struct {
 	Owner string
 	// HasOwnerAndEpoch is true when that label and the epoch are valid.
 	HasOwnerAndEpoch bool
-	// InIndex is true when the ReleaseIndex has it and its preview. Then the API server refuses
-	// endpoints that people add to them.
+	// InIndex is true when the ReleaseIndex has it and its preview. Then the API server denies endpoints that users add
+	// to them.
 	InIndex bool
-	// Deletable is true when its label allows people to delete it.
+	// Deletable is true when its label allows users to delete it.
 	Deletable bool
 	// Unsupported says why the operator cannot switch the Service, and what to do. Empty if it can.
 	Unsupported          string
@@ -54,7 +54,7 @@ type Service struct {
 	// in the notation of kubectl. Empty when there is none.
 	ForeignEndpoints string
 	// HasUnlabeledSlices is true until Kubernetes has copied the label of the Release to all its EndpointSlices.
-	// People can still write the others.
+	// Users can still write the others.
 	HasUnlabeledSlices bool
 	// UnmanagedWorkload names a workload outside the colors whose Pods it selects. The operator looks for one only for a new Service,
 	// and for a Service that has lost its backend.
@@ -63,7 +63,7 @@ type Service struct {
 	HasDirectLoadBalancer bool
 	// Headless is true when it has no cluster IP.
 	Headless bool
-	// Marks keep its tool from pruning it. Presence says whether that tool still has it.
+	// Marks keep its deployment tool from pruning it. Presence says whether that tool still has it.
 	Marks    pruning.Marks
 	Presence pruning.Presence
 	// IsDroppedByChart is true if the Release lists the Service, but the last Helm upgrade no longer has it.
@@ -91,7 +91,7 @@ func (s *Service) matchesPodsOf(instance *Instance) bool {
 // from old data fails.
 type Seen struct {
 	Service string
-	// UID differs if somebody deleted the Service and it was created again.
+	// UID differs if the Service was deleted and recreated.
 	UID      string
 	Selector map[string]string
 	// SeenEpoch is its epoch.
@@ -215,8 +215,8 @@ func (w *World) MayWriteSelector(svc *Service) bool {
 	return svc.Exists && (svc.Owner == w.Release.Name || canBeTakenOver)
 }
 
-// MayRoute reports whether a switch may route a Service. While the Release owns it, nobody else can change
-// or delete it. If somebody deleted it and created it again, it needs the approved ports.
+// MayRoute reports whether a switch may route a Service. While the Release owns it, no other client can change
+// or delete it. If it was deleted and recreated, it needs the approved ports.
 //
 //guard:i1
 func (w *World) MayRoute(active *v1alpha2.ActiveStatus, svc *Service) bool {
@@ -229,9 +229,9 @@ func (w *World) MayRoute(active *v1alpha2.ActiveStatus, svc *Service) bool {
 	return active.PortHashes[svc.Name] == digest.PortsHash(svc.Ports)
 }
 
-// IsNewService reports whether the spec lists a Service that people have never approved, and whose selector matches the Pods
-// of the application. Until the operator routes it, such a Service can reach a candidate. A Service is also new if people have
-// deleted it with approval, and a rollback needs it again.
+// IsNewService reports whether the spec lists a Service that was never approved, and whose selector matches the Pods
+// of the application. Until the operator routes it, such a Service can reach a candidate. A Service is also new if it was deleted
+// with approval, and a rollback needs it again.
 func (w *World) IsNewService(active *v1alpha2.ActiveStatus, svc *Service) bool {
 	if active == nil || !v1alpha2.HasService(w.Spec.Written.Services, svc.Name) {
 		return false
@@ -264,7 +264,7 @@ func (w *World) approvedService(active *v1alpha2.ActiveStatus, name string) *rev
 	return Find(w.StoredRevision(active.Digest).Services, func(approved *revision.Service) bool { return approved.Name == name })
 }
 
-// JoinsActiveRevision reports whether the operator routes a new Service to the active revision without an approval. Anybody can create a
+// JoinsActiveRevision reports whether the operator routes a new Service to the active revision without an approval. Any user can create a
 // Service that selects these Pods. But if the Service also selects another workload, that workload would lose its traffic.
 //
 //guard:i1
@@ -273,7 +273,7 @@ func (w *World) JoinsActiveRevision(active *v1alpha2.ActiveStatus, svc *Service)
 	return w.IsNewService(active, svc) && !hasOtherPods && !w.WasApprovedWithOtherPorts(active, svc)
 }
 
-// WasApprovedWithOtherPorts reports whether people approved the active revision with other ports for a Service. After a rollback, only
+// WasApprovedWithOtherPorts reports whether the active revision was approved with other ports for a Service. After a rollback, only
 // the stored revision may know that, because the revision in between can have removed the Service.
 //
 //guard:i1
@@ -281,7 +281,7 @@ func (w *World) WasApprovedWithOtherPorts(active *v1alpha2.ActiveStatus, svc *Se
 	return w.LostPorts(active, svc) != nil
 }
 
-// LostPorts returns the ports that people approved with the active revision, if a Service has other ports now. Otherwise it returns nil.
+// LostPorts returns the ports that were approved with the active revision, if a Service has other ports now. Otherwise it returns nil.
 //
 //guard:i1
 func (w *World) LostPorts(active *v1alpha2.ActiveStatus, svc *Service) []corev1.ServicePort {

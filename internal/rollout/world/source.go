@@ -29,7 +29,7 @@ type Source struct {
 	CronJob    bool
 	UID        string
 	Generation int64
-	// CreationTime is when somebody created the object.
+	// CreationTime is when the object was created.
 	CreationTime time.Time
 	// Gone is true if the Deployment does not exist.
 	Gone bool
@@ -53,7 +53,7 @@ type Source struct {
 	MirroredPods mirror.Pods
 	// StatusMatchesMirror is true if its status shows the MirroredPods.
 	StatusMatchesMirror bool
-	// RunRequest is when somebody last asked for one run of a CronJob, in seconds since 1970, or 0.
+	// RunRequest is when a manual run of a CronJob was last requested, in Unix seconds, or 0.
 	RunRequest int64
 	// RestartRequest is the last request to restart its Pods.
 	RestartRequest restart.Request
@@ -65,11 +65,11 @@ type Source struct {
 	HasTerminatingReplicaSet bool
 	// Adopted is the ReplicaSet whose Pods serve until the first promotion of the workload, or the zero value.
 	Adopted AdoptedReplicaSet
-	// InitialContent is what the source ran before the Release arrived, and InitialHash is its hash. It is nil if a
+	// InitialContent is what the source ran before the Release was created, and InitialHash is its hash. It is nil if a
 	// Deployment has no ReplicaSet, or if a CronJob has never started a Job.
 	InitialContent *v1alpha2.Workload
 	InitialHash    string
-	// InitialPodsAreMissing is true if no Pod shows that this content has run, for example because a policy refuses its Pods.
+	// InitialPodsAreMissing is true if no Pod shows that this content has run, for example because a policy denies its Pods.
 	InitialPodsAreMissing bool
 	// HasJob is true while a Job of a CronJob runs.
 	HasJob bool
@@ -172,7 +172,7 @@ func (s Source) Ref() v1alpha2.Source {
 	return v1alpha2.Source{ConfigRef: v1alpha2.ConfigRef{Kind: s.Kind(), Name: s.Name}, Hash: s.Hash}
 }
 
-// SourceVersions identifies the sources and the hook Jobs of the steps, with their content.
+// SourceVersions identifies the sources and the hook Jobs of spec.prePromotionJobs, with their content.
 func (w *World) SourceVersions() (all []v1alpha2.Source) {
 	for _, s := range w.Sources {
 		all = append(all, s.Ref())
@@ -181,7 +181,7 @@ func (w *World) SourceVersions() (all []v1alpha2.Source) {
 }
 
 // SourcesWithoutPods lists the sources for which no Pod shows what ran before the Release. Once the operator has stored the
-// initial revision, each of its sources keeps that answer, so that scaling changes no digest.
+// initial revision, each of its sources keeps that result, so that scaling changes no digest.
 //
 //guard:i6
 func (w *World) SourcesWithoutPods() (refs []v1alpha2.ConfigRef) {
@@ -221,7 +221,7 @@ type ReplicaSet struct {
 // PausedByRelease reports whether the operator has paused the Deployment.
 func (s Source) PausedByRelease() bool { return s.Labeled && s.Paused }
 
-// RunsItsTemplate reports whether the Deployment would start no new template if somebody resumed it. Its template has
+// RunsItsTemplate reports whether the Deployment would start no new template if it were resumed. Its template has
 // Pods already or, if the Deployment is scaled to zero, a ReplicaSet.
 //
 //guard:i17
@@ -230,8 +230,8 @@ func (s Source) RunsItsTemplate() bool {
 	return slices.ContainsFunc(s.ReplicaSets, func(set ReplicaSet) bool { return set.TemplateHash == template && template != "" })
 }
 
-// MayResume reports whether a former source can run without the Release. It stays paused if it would otherwise start a template
-// that people may not have approved, or run beside the CronJob that the Release has promoted.
+// MayResume reports whether a former source can run without the Release. It stays paused if it would otherwise start a possibly
+// unapproved template, or run beside the CronJob that the Release has promoted.
 //
 // For example, an upgrade adds the Release and a new image, and Helm rolls it back. The Deployments and CronJobs then resume.
 //

@@ -22,7 +22,7 @@ func (w *World) SubjectOfCheck(digest string, color v1alpha2.Color, start time.T
 		Release:   w.Release.Name,
 		Digest:    digest,
 		Start:     start.UTC(),
-		Tickets:   apirequest.Values{Problem: "only a precondition can ask about the tickets of a candidate"},
+		Tickets:   apirequest.Values{Problem: "only a precondition can query a candidate's tickets"},
 	}
 	subject.Images = w.ImagesByDigest(digest)
 	subject.ServingImages = slices.Sorted(maps.Keys(w.ServingImages(digest)))

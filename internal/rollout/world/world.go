@@ -43,7 +43,7 @@ type World struct {
 	Operator
 }
 
-// Inputs are the objects besides the Release that people write for a revision, as they are now.
+// Inputs are the objects besides the Release that users write for a revision, as they are now.
 type Inputs struct {
 	// Sources are the objects in spec.workloads, in the order of the workloads. Spec has their content.
 	Sources []Source
@@ -84,11 +84,11 @@ type Newest struct {
 type Permission struct {
 	// Policies that apply to the Release.
 	Policies []approval.Policy
-	// People says which users are people.
+	// People identifies the human users.
 	People identity.Rule
-	// Votes on the Release, verified by their receipts.
+	// Votes on the Release, verified by their signatures.
 	Votes []approval.Vote
-	// BreakGlassRequests and BreakGlassReviews on the Release, verified by their receipts.
+	// BreakGlassRequests and BreakGlassReviews on the Release, verified by their signatures.
 	BreakGlassRequests []approval.BreakGlassRequest
 	BreakGlassReviews  []approval.BreakGlassReview
 	// Authors of the Release itself, as the webhook has signed them.
@@ -101,7 +101,7 @@ type Permission struct {
 	UIDs map[v1alpha2.ConfigRef]string
 	// Attestations are those of the namespace. They are read only if a policy requires some, and the spec is not active.
 	Attestations provenance.Attestations
-	// UnmanagedWorkloads says which Pods the policies refuse without a Release.
+	// UnmanagedWorkloads says which Pods the policies deny without a Release.
 	UnmanagedWorkloads unmanaged.Rules
 }
 
@@ -113,16 +113,16 @@ type Workloads struct {
 	UnroutedPods []Pod
 	// FormerSources are the Deployments and CronJobs that the Release has paused, and no longer names.
 	FormerSources []Source
-	// Jobs of checks and steps, and foreign Jobs with the name of one.
+	// Jobs of checks and of spec.prePromotionJobs, and foreign Jobs with the name of one.
 	Jobs []Job
-	// Copies are the copies of ConfigMaps and Secrets, and foreign objects with the name of a copy.
+	// Copies are the snapshots of ConfigMaps and Secrets, and foreign objects with the name of a snapshot.
 	Copies []Copy
-	// CopiesInUse are the copies that Pods and Jobs with an earlier template of their instance may still use.
+	// CopiesInUse are the snapshots that Pods and Jobs with an earlier template of their instance may still use.
 	CopiesInUse []v1alpha2.ConfigRef
-	// SharedBudgets are the PodDisruptionBudgets that people wrote for the Pods of both colors, sorted by name.
+	// SharedBudgets are the user-defined PDBs that select the Pods of both colors, sorted by name.
 	SharedBudgets []Budget
-	// PrunedObjects has the objects that a promoted revision needs, and that a tool may have deleted. The value is true
-	// if the object is gone.
+	// PrunedObjects has the objects that a promoted revision needs, and that a deployment tool may have pruned. The value
+	// is true if the object is gone.
 	PrunedObjects map[ObjectName]bool
 	// Dependencies are the required objects that need the marks of package pruning, or still have them.
 	Dependencies []Dependency
@@ -149,7 +149,7 @@ type Routing struct {
 type Past struct {
 	// Revisions are the ControllerRevisions of the Release.
 	Revisions []RevisionObject
-	// InitialRevision is what the sources ran when the Release arrived. It is nil if they ran nothing, and after the first promotion.
+	// InitialRevision is what the sources ran when the Release was created. It is nil if they ran nothing, and after the first promotion.
 	InitialRevision *InitialRevision
 	// Restore is nil unless the Release comes from a backup, and has no active revision yet.
 	Restore *Restore
@@ -159,7 +159,7 @@ type Past struct {
 	ReviewsOfDeletedRelease []v1alpha2.PendingReview
 }
 
-// Protection says whether the admission policies keep people from bypassing the gate.
+// Protection says whether the admission policies keep users from bypassing the gate.
 type Protection struct {
 	// SelfTest is the result of the self-test. With the zero value, nothing is promoted.
 	SelfTest SelfTest
@@ -167,7 +167,7 @@ type Protection struct {
 	Namespace NamespaceInspection
 	// NotInIndex is true until the ReleaseIndex has the Release. The guards do not protect its workloads before.
 	NotInIndex bool
-	// IndexFull is true when the ReleaseIndex has no room for another Service.
+	// IndexFull is true when the ReleaseIndex has no space for another Service.
 	IndexFull bool
 }
 
@@ -186,7 +186,7 @@ type Operator struct {
 	CheckResults []CheckResult
 	// PostponedSince is since when this process postpones a write of the status (see Postpone), or zero.
 	PostponedSince time.Time
-	// RefusedWrite is the last write for this spec that the API server refused, and why. Empty after it
+	// RefusedWrite is the last write for this spec that the API server rejected, and why. Empty after it
 	// accepted one.
 	RefusedWrite string
 	// TemplateWrites is the last template that this process wrote to each slot.
@@ -196,13 +196,13 @@ type Operator struct {
 }
 
 // NamespaceInspection is what the operator found before the first Release of a namespace. Until then, no admission
-// policy applied there, so anybody could create objects with Countersign's labels.
+// policy applied there, so any user could create objects with Countersign's labels.
 type NamespaceInspection struct {
 	// Passed is true once the policies apply, and no such object can run Pods.
 	Passed bool
-	// BlockingObject is an object that people have to delete, such as replicaset/old. It is empty if there is none.
+	// BlockingObject is an object that a user has to delete, such as replicaset/old. It is empty if there is none.
 	BlockingObject string
-	// UntrustedNames are the content hashes and the names of copies that those objects had, and the names of such CronJobs.
+	// UntrustedNames are the content hashes and the names of snapshots that those objects had, and the names of such CronJobs.
 	UntrustedNames []string
 }
 
@@ -256,18 +256,18 @@ type SelfTest struct {
 	Intact bool
 	// Untested is true when no guard failed, but there is no recent result either.
 	Untested bool
-	// Why it is not intact, and what to do. Empty if it is.
+	// Why the test did not pass, and what to do. Empty if it is.
 	Why string
 }
 
-// Authors are the people who changed the spec since the last promotion.
+// Authors are the users who changed the spec since the last promotion.
 type Authors struct {
 	Names []string
 	// Latest are those who made the last change. It is empty if that can be any of them.
 	Latest []string
 	// ChangeTime is when the webhook signed the last change, in whole seconds.
 	ChangeTime time.Time
-	// Known is true when a valid receipt proves Names for the current spec.
+	// Known is true when a valid signature proves Names for the current spec.
 	Known bool
 	// Why they are not known. Empty if they are.
 	Why string
@@ -290,10 +290,10 @@ func (w *World) AbortDelaySeconds() int32 {
 	return ptr.Deref(w.Spec.Written.AbortScaleDownDelaySeconds, 10)
 }
 
-// IsDeleting reports whether somebody has deleted the Release.
+// IsDeleting reports whether the Release has been deleted.
 func (w *World) IsDeleting() bool { return w.Release.DeletionTimestamp != nil }
 
-// LeaveRequester returns the person who has asked that the deletion of the Release ends its protection, or is empty.
+// LeaveRequester returns the person who has requested that the deletion of the Release ends its protection, or is empty.
 //
 //guard:i17
 func (w *World) LeaveRequester() string {
@@ -313,7 +313,7 @@ func Find[T any](list []T, matches func(*T) bool) *T {
 	return nil
 }
 
-// EvaluateVotes counts the votes on a candidate. It takes each precondition as not met, because only stage gate reads their answers.
+// EvaluateVotes counts the votes on a candidate. It takes each precondition as not met, because only stage gate reads their results.
 func (w *World) EvaluateVotes(c *v1alpha2.CandidateStatus) approval.Verdict {
 	return approval.Evaluate(w.Policies, w.ApprovalSubject(c), w.Votes, w.Now)
 }

@@ -1,9 +1,9 @@
 // Copyright The Countersign Authors.
 // SPDX-License-Identifier: Apache-2.0
 
-// Package access asks the API server what RBAC allows a user to do. An approval rule with approvers: RBAC lists
-// no people, and accepts everybody who has a certain permission. For example, rule qa of policy prod accepts
-// users with this permission:
+// Package access checks a user's RBAC permissions with SubjectAccessReviews. An approval rule with approvers:
+// RBAC lists no people, and accepts anyone who has a certain permission. For example, rule qa of policy prod
+// accepts users with this permission:
 //
 //	rules:
 //	- apiGroups: [countersign.dev]
@@ -39,8 +39,8 @@ type Authorizer struct {
 	client client.Client
 }
 
-// New returns an Authorizer. The client must not have a cache, because nobody can list
-// SubjectAccessReviews.
+// New returns an Authorizer. The client must not have a cache, because SubjectAccessReviews cannot be listed.
+// See https://kubernetes.io/docs/reference/access-authn-authz/authorization/#checking-api-access
 func New(c client.Client) Authorizer {
 	return Authorizer{client: c}
 }
@@ -74,7 +74,7 @@ func (a Authorizer) Unrestricted(ctx context.Context, who Person, namespace stri
 	return a.questionAbout(who).Unrestricted(ctx, namespace)
 }
 
-// May reports whether RBAC allows a person or program something.
+// May reports whether RBAC allows an action for a user or a service account.
 func (a Authorizer) May(ctx context.Context, who Person, what authorizationv1.ResourceAttributes) (bool, error) {
 	return a.questionAbout(who)(ctx, what)
 }

@@ -40,7 +40,7 @@ type Bucket struct {
 func Open(address string) (*Bucket, error) {
 	u, err := url.Parse(address)
 	if err != nil || !isBucketAddress(u) {
-		return nil, errors.New("write the address of the bucket as https://HOST/BUCKET or https://HOST/BUCKET/PREFIX, without credentials")
+		return nil, errors.New("write the bucket's URL as https://HOST/BUCKET or https://HOST/BUCKET/PREFIX, without credentials")
 	}
 	transport, err := minio.DefaultTransport(u.Scheme == "https")
 	if err != nil {

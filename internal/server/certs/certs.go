@@ -32,8 +32,8 @@ import (
 )
 
 const (
-	// checkPeriod is how often the webhook checks the Secret and the webhook configuration. Then it
-	// notices a renewed certificate, or a caBundle that somebody changed.
+	// checkPeriod is how often the webhook checks the Secret and the webhook configuration. Then it notices a
+	// renewed certificate, or a changed caBundle.
 	checkPeriod = 10 * time.Second
 	// retryDelay is how often it checks them after a failure. The replica is not ready during this time.
 	retryDelay = time.Second

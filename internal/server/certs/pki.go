@@ -24,7 +24,7 @@ import (
 const (
 	authorityLife = 5 * 365 * 24 * time.Hour
 	leafLife      = 90 * 24 * time.Hour
-	// clockSlack is for clients whose clock is behind. They accept a new certificate at once.
+	// clockSlack is for clients whose clock is behind. They accept a new certificate immediately.
 	clockSlack = time.Hour
 
 	authorityCert = "ca.crt"

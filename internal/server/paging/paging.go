@@ -1,8 +1,9 @@
 // Copyright The Countersign Authors.
 // SPDX-License-Identifier: Apache-2.0
 
-// Package paging reads a list from the API server in pages. People can create many large objects, so no caller keeps more than
-// one page in memory.
+// Package paging paginates list requests to the API server. Tenants can create many large objects, so no caller keeps more
+// than one page in memory.
+// See https://kubernetes.io/docs/reference/using-api/api-concepts/#retrieving-large-results-sets-in-chunks
 //
 //	for pod, err := range paging.List[*corev1.Pod](ctx, live, &corev1.PodList{}, paging.Limits{PageSize: 50}, inNamespace) {
 //		if err != nil {
@@ -11,8 +12,9 @@
 //		…
 //	}
 //
-// A caller can also limit the number of pages. If the list is longer, it ends with ErrIncomplete, so that nobody takes "not
-// read" for "does not exist". A guard then refuses or waits. A caller that only warns ignores that error, and says so.
+// A caller can also limit the number of pages. If the list is longer, it ends with ErrIncomplete, so that no caller
+// mistakes "not read" for "does not exist". A guard then denies or waits. A caller that only warns ignores that error, and
+// says so.
 package paging
 
 import (
@@ -115,7 +117,7 @@ func readPage(ctx context.Context, reader client.Reader, kind client.ObjectList,
 // oversizedRead has an element while the process reads an object that exceeds jsonsize.ObjectLimit.
 var oversizedRead = make(chan struct{}, 1)
 
-// AnyVersion lets the API server answer from its cache at once. A current list can take 100 ms longer.
+// AnyVersion lets the API server respond immediately from its cache. A current list can take 100 ms longer.
 // The usual version "0" would also mean any version, but the API server then ignores the limit.
 func AnyVersion() client.ListOption {
 	anyVersion := &metav1.ListOptions{ResourceVersion: "1", ResourceVersionMatch: metav1.ResourceVersionMatchNotOlderThan}

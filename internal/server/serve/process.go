@@ -17,7 +17,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/manager/signals"
 )
 
-// Main runs a program of the image until it gets a signal. It adds the flags for logs and memory, and
+// Main runs a component of the image until it gets a signal. It adds the flags for logs and memory, and
 // parses all flags first.
 func Main(flags *flag.FlagSet, run func(context.Context) error) {
 	var logging zap.Options

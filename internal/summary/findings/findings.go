@@ -1,8 +1,8 @@
 // Copyright The Countersign Authors.
 // SPDX-License-Identifier: Apache-2.0
 
-// Package findings has the one list of things in a Release that are allowed, but that probably do not do what their author expects.
-// Nobody reads the documentation before a deployment, so each tool reports them from this list:
+// Package findings lints a Release for settings that are valid, but probably do not do what their author expects. Users rarely read the
+// documentation before a deployment, so every component reports findings from this one list:
 //
 //	the webhook  warns of the findings that a write introduces, so an ordinary upgrade prints none
 //	the status   has the lasting findings in status.warnings, which the plugin's status and doctor print
@@ -52,7 +52,7 @@ type Input struct {
 	Services []Service
 }
 
-// Of returns the findings, in the order in which people read them.
+// Of returns the findings, in the order in which they are displayed.
 func Of(s Input) []Finding {
 	var ofColors []Finding
 	for _, workload := range s.Spec.BlueGreen() {
@@ -156,7 +156,7 @@ func (s Input) earlyInitContainer(workload resolved.Workload) []Finding {
 	}
 	return []Finding{{
 		ID:               "InitContainer/" + initContainers[i].Name,
-		Problem:          "Init container " + initContainers[i].Name + " runs before people approve a candidate",
+		Problem:          "Init container " + initContainers[i].Name + " runs before a candidate is approved",
 		Advice:           "If it changes data, set spec.previewReplicas: 0 in the Release",
 		OnlyForCandidate: true,
 	}}
@@ -198,7 +198,7 @@ func unusedSurge(workload resolved.Workload) []Finding {
 	return []Finding{{
 		ID:          "MaxSurge",
 		Problem:     "Deployment " + workload.Source + " has maxSurge 0, but all Pods of a candidate run beside the active Pods",
-		Advice:      "Make room for twice the Pods (docs/user-guide/scaling.md)",
+		Advice:      "Plan capacity for twice the Pods (docs/user-guide/scaling.md)",
 		OnlyAtWrite: true,
 	}}
 }
@@ -226,8 +226,8 @@ func (s Input) checksThatOnlyConnect() []Finding {
 	}
 	return []Finding{{
 		ID:               "OnlyConnects",
-		Problem:          "Check " + all[0].Name + " only opens a connection, which also works if the program hangs",
-		Advice:           "If the program speaks HTTP or gRPC, check a request instead",
+		Problem:          "Check " + all[0].Name + " only opens a connection, which succeeds even if the process hangs",
+		Advice:           "If the application serves HTTP or gRPC, use such a check instead",
 		OnlyForCandidate: true,
 	}}
 }
@@ -252,7 +252,7 @@ func (s Input) checksThatBlameTheWrongThing() (found []Finding) {
 			finding.OnlyForCandidate = true
 		case port != nil && max(1, check.TimeoutSeconds) < probeTimeout:
 			finding.Problem = "Check " + check.Name +
-				" gives a Pod less time than its readiness probe does, so a slow answer can cause a rollback"
+				" gives a Pod less time than its readiness probe does, so a slow response can cause a rollback"
 			finding.Advice = fmt.Sprintf("Set timeoutSeconds: %d in that check", probeTimeout)
 		default:
 			continue

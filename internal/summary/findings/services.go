@@ -76,11 +76,12 @@ func ofUnlistedService(spec resolved.Spec, svc Service, selected []*v1alpha2.Wor
 	case len(selected) == 0:
 		return nil
 	case selected[0].Strategy == v1alpha2.BlueGreen:
-		finding.Problem = "Service " + svc.Name + " selects the Pods of both colors, so it also reaches candidates that nobody approved"
+		finding.Problem = "Service " + svc.Name + " selects the Pods of both colors, so it also reaches unapproved candidates"
 		finding.Advice += ", unless only monitoring uses it"
 	case len(selected) == 1:
-		finding.Problem = "Service " + svc.Name + " changes at once, but its workload " + selected[0].Name + " only with a promotion. " +
-			"So a new port or a removal causes an outage until people approve"
+		finding.Problem = "Service " + svc.Name + " changes immediately, " +
+			"but its workload " + selected[0].Name + " only with a promotion. " +
+			"So a new port or a removal causes an outage until the approval"
 		if len(spec.Written.Services) == 0 && spec.Workloads[0].Source == "" {
 			finding.Advice += ". That makes spec.template blue/green"
 		}

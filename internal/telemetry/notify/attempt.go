@@ -19,12 +19,12 @@ import (
 const retryAfterLimit = 10 * time.Minute
 
 // errGone means that the endpoint wants no more notifications.
-var errGone = errors.New("the endpoint answered 410 Gone; when it is available again, restart the operator")
+var errGone = errors.New("the endpoint returned 410 Gone; when it is available again, restart the operator")
 
 // refusalError is an answer that a retry would not change.
 type refusalError struct{ status string }
 
-func (r refusalError) Error() string { return "the endpoint answered " + r.status }
+func (r refusalError) Error() string { return "the endpoint returned " + r.status }
 
 // sendOnce sends a notification once.
 //
@@ -70,7 +70,7 @@ func (s *outbox) checkResponse(response *http.Response) error {
 	if wait := retryAfter(response.Header.Get("Retry-After"), s.options.Now()); wait > 0 {
 		return countFailure(&backoff.RetryAfterError{Duration: wait})
 	}
-	return countFailure(fmt.Errorf("the endpoint answered %s", response.Status))
+	return countFailure(fmt.Errorf("the endpoint returned %s", response.Status))
 }
 
 // countFailure counts a failed attempt, and returns its error.

@@ -147,7 +147,7 @@ func (t chatText) forTeams() object {
 	return object{"type": "message", "attachments": []object{{"contentType": "application/vnd.microsoft.card.adaptive", "content": card}}}
 }
 
-// toElements returns the label and the text of a line in a vendor's format. Slack refuses an empty element.
+// toElements returns the label and the text of a line in a vendor's format. Slack rejects an empty element.
 func (l chatLine) toElements(literal func(text string, bold bool) object) (elements []object) {
 	if l.label != "" {
 		elements = append(elements, literal(l.label+" ", true))

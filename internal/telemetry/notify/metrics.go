@@ -26,13 +26,13 @@ var (
 	})
 	dropped = prometheus.NewCounterVec(prometheus.CounterOpts{
 		Name: "countersign_notifications_dropped_total",
-		Help: "Notifications that were not delivered. Reasons: the queue was full (full), the retries took too long (expired), " +
-			"the endpoint refused them (refused, gone), or the operator stopped (stopped). The log of the operator lists them. " +
-			"To see their events: kubectl get events",
+		Help: "Notifications that were not delivered. Reasons: the queue was full (full), the retries took too long (expired), the " +
+			"endpoint rejected them (`refused`, `gone`), or the operator stopped (stopped). The operator's log lists them. To see their " +
+			"events: kubectl get events",
 	}, []string{"reason"})
 	waiting = prometheus.NewGauge(prometheus.GaugeOpts{
 		Name: "countersign_notifications_waiting",
-		Help: "Notifications that wait to be sent. If the number keeps growing, check the endpoint in --notify-url, and the chat channels.",
+		Help: "Queued notifications. If the number keeps growing, check the endpoint in --notify-url, and the chat channels.",
 	})
 )
 

@@ -30,7 +30,7 @@ type news struct {
 	action, verb string
 }
 
-// findNews compares two statuses. The operator writes each status once, so nobody hears the same news twice, even after a restart.
+// findNews compares two statuses. The operator writes each status once, so no message is sent twice, even after a restart.
 //
 //guard:notify
 func findNews(before, after *v1alpha2.ReleaseStatus, now time.Time) (all []news) {

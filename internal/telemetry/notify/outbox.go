@@ -155,8 +155,8 @@ func (s *outbox) Close(ctx context.Context) error {
 	}
 }
 
-// sendWithRetries retries a notification until the endpoint accepts or refuses it, or the time is over.
-// If ctx ends first, it puts the notification back into the queue for Close.
+// sendWithRetries retries a notification until the endpoint accepts or rejects it, or the deadline passes. If
+// ctx ends first, it puts the notification back into the queue for Close.
 //
 //guard:notify
 func (s *outbox) sendWithRetries(ctx context.Context, m message) {

@@ -1,8 +1,8 @@
 // Copyright The Countersign Authors.
 // SPDX-License-Identifier: Apache-2.0
 
-// Package wording writes numbers, durations and the text of authors for people. The operator, the plugin, the web pages
-// and the chat messages all use it, so they say the same thing in the same way:
+// Package wording formats numbers, durations and user-supplied text for display. The operator, the plugin, the web UI and
+// the chat messages all use it, so they say the same thing in the same way:
 //
 //	wording.Plural(1, "Pod")  // 1 Pod
 //	wording.Seconds(600)      // 10 minutes
@@ -113,7 +113,7 @@ func Clock(at, now time.Time) string {
 }
 
 // OneLine replaces control characters, line separators and changes of the text direction by spaces.
-// Messages quote names that people choose, and such a character could hide a part or fake a line.
+// Messages quote user-chosen names, and such a character could hide a part or fake a line.
 //
 //guard:i16
 func OneLine(s string) string {
@@ -128,7 +128,7 @@ func OneLine(s string) string {
 	}, strings.ToValidUTF8(s, " "))
 }
 
-// ShortDigest is the part of a digest that people read: sha256: and 12 digits.
+// ShortDigest is the part of a digest that is displayed: sha256: and 12 digits.
 func ShortDigest(digest string) string { return digest[:min(len(digest), len("sha256:")+12)] }
 
 // Verdict words the verdict of a break-glass review. An unjustified use stands out in capitals.

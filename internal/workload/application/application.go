@@ -1,8 +1,8 @@
 // Copyright The Countersign Authors.
 // SPDX-License-Identifier: Apache-2.0
 
-// Package application says which objects belong to one Helm release or GitOps application. The tools mark their objects, and
-// authors can forge these marks. So they never decide which code runs or gets traffic.
+// Package application says which objects belong to one Helm release or GitOps application. Helm, Argo CD and Flux mark their
+// objects, but authors can forge these markers. So the markers never decide which code runs or gets traffic.
 package application
 
 import (
@@ -52,7 +52,7 @@ func IsCABundle(name string) bool {
 	return name == "kube-root-ca.crt" || name == "istio-ca-root-cert" || name == "openshift-service-ca.crt"
 }
 
-// Tool is the program that applies and prunes an object.
+// Tool is the deployment tool that applies and prunes an object.
 type Tool string
 
 // Values of Tool. A HelmRelease of Flux uses Helm.

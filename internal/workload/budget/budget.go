@@ -5,17 +5,18 @@
 // but both colors have the same labels. So a healthy candidate would let a drain evict all active Pods, and a broken
 // candidate would block the drain.
 //
-// Kubernetes treats the selector of a budget as one field. If the operator wrote it, the next server-side apply of the chart
+// Kubernetes treats a PDB's selector as an atomic field. If the operator wrote it, the next server-side apply of the chart
 // would report a conflict. So the operator leaves the selector to the webhook:
 //
 //	operator   writes the annotation idle.countersign.dev/shop: shop-green
 //	webhook    adds {key: countersign.dev/environment, operator: NotIn, values: [shop-green]} to the selector of each write
 //
-// After the first promotion, the Pods from before the Release are idle too. They have no label of ours, so the annotation names
+// After the first promotion, the adopted Pods are idle too. They have no label of ours, so the annotation names
 // them by the label of their ReplicaSet: shop-green pod-template-hash=5d8f7c9b6.
 //
-// Kubernetes refuses each eviction if a budget with maxUnavailable selects the Pod of a Job. A hook often has the labels of the web
-// Pods, and the Pod of its step stays for its logs. So the selector also leaves out the Pods of steps and checks.
+// Kubernetes rejects every eviction if a PDB with maxUnavailable selects a Job's Pod. A hook often has the labels of the web Pods, and
+// its Pod is kept for its logs. So the selector also excludes the Pods of pre-promotion Jobs and checks. See
+// https://kubernetes.io/docs/tasks/run-application/configure-pdb/#arbitrary-controllers-and-selectors.
 //
 // The selector still matches the Pods of other applications, and those of a Deployment that has left Countersign.
 package budget

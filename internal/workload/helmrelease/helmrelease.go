@@ -2,7 +2,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // Package helmrelease reads the Secrets in which Helm stores each version of a Helm release. Helm 3 and Helm 4 both store JSON, which
-// they compress with gzip and encode with base64. People can write these Secrets, so their content proves nothing.
+// they compress with gzip and encode with base64. Users can write these Secrets, so their content is untrusted. See
+// https://helm.sh/docs/topics/advanced/#storage-backends.
 package helmrelease
 
 import (

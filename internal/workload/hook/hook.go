@@ -2,17 +2,18 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // Package hook has the rules for a Job of the manifests that a jobRef names. It is usually a Helm or Argo CD hook, and an ordinary Job is
-// treated like one. The tool creates the Job before the approval, waits for its end, and often deletes it. So the Job takes this way:
+// treated like one. The deployment tool creates the Job before the approval, waits for it to complete, and often deletes it
+// (https://helm.sh/docs/topics/charts_hooks/). So the Job has this lifecycle:
 //
 //	the tool     creates the Job, and waits
 //	the webhook  signs who created it, and makes it start no Pod (Hold)
 //	the operator stores it in a Secret, with the ConfigMaps and Secrets that are hooks too (Stored)
-//	the operator lets it complete, still without a Pod, and the tool goes on
+//	the operator lets it complete, still without a Pod, and the tool continues
 //	the operator counts one success in its status, for Pods that wait for the Job
-//	the step     runs the stored template after the approval, as a Job of its own
+//	the operator runs the stored template after the approval, as a pre-promotion Job
 //
-// The operator also stores the hooks that no step names yet, because the Release can come later in the same apply. Such a
-// hook runs as always, unless a policy refuses its Pods.
+// The operator also stores the hooks that no jobRef names yet, because the Release can come later in the same apply. Such a
+// hook runs normally, unless a policy denies its Pods.
 package hook
 
 import (
@@ -46,7 +47,7 @@ const (
 	argoDeletePolicy = "argocd.argoproj.io/hook-delete-policy"
 )
 
-// Time is when a tool creates an object.
+// Time is when a deployment tool creates an object.
 type Time int
 
 // Values of Time.
@@ -98,7 +99,7 @@ func listsAny(list string, words ...string) bool {
 	return false
 }
 
-// IsOfDeployment reports whether a tool creates an object as a hook when it installs or upgrades the application.
+// IsOfDeployment reports whether a deployment tool creates an object as a hook when it installs or upgrades the application.
 func IsOfDeployment(object metav1.Object) bool {
 	time := TimeOf(object)
 	return time != NoHook && time != AtOtherEvents
@@ -114,7 +115,8 @@ func IsOfApplication(job metav1.Object) bool {
 	return metav1.GetControllerOfNoCopy(job) == nil && (isOrdinary || IsOfDeployment(job))
 }
 
-// PrecedesInstallation reports whether a tool creates a Job for the first installation too, and before it waits for the application.
+// PrecedesInstallation reports whether a deployment tool creates a Job for the first installation too, and before it waits for the
+// application.
 func PrecedesInstallation(job metav1.Object) bool {
 	annotations := job.GetAnnotations()
 	return TimeOf(job) == NoHook || listsAny(annotations[helmEvents], "pre-install") || listsAny(annotations[argoPhases], "PreSync", "Sync")
@@ -125,7 +127,7 @@ func IsTest(object metav1.Object) bool {
 	return listsAny(object.GetAnnotations()[helmEvents], "test", "test-success")
 }
 
-// IsCreatedAgain reports whether a tool deletes an object only to create it again, as it does with a hook by default.
+// IsCreatedAgain reports whether a deployment tool deletes an object only to recreate it, as it does with a hook by default.
 func IsCreatedAgain(object metav1.Object) bool {
 	return IsOfDeployment(object) && !endsWithSuccess(object)
 }
@@ -135,35 +137,36 @@ func endsWithSuccess(object metav1.Object) bool {
 	return listsAny(annotations[helmDeletePolicy], "hook-succeeded") || listsAny(annotations[argoDeletePolicy], "HookSucceeded")
 }
 
-// Problem says why a Job cannot be a step, and what to do instead. It is empty if the Job can. account is the ServiceAccount of
-// the Job, and has no annotations if it is unknown.
+// Problem says why a hook cannot be a pre-promotion Job, and what to do instead. It is empty if the Job can. account is the
+// ServiceAccount of the Job, and has no annotations if it is unknown.
 func Problem(job *batchv1.Job, account metav1.Object) string {
-	const useCommand = "give the step a command or a job.template, and turn the Job off"
+	const useCommand = "replace jobRef with a command or a job.template, and disable the Job"
 	switch time := TimeOf(job); {
 	case time == AtInstallation || time == AtOtherEvents:
-		return fmt.Sprintf("Job %s is no hook for upgrades, but a step runs for each version. Add pre-upgrade to its annotation %s, "+
-			"or remove the step", job.Name, helmEvents)
+		return fmt.Sprintf("Job %s is not an upgrade hook, but a jobRef runs for each version. "+
+			"Add pre-upgrade to its annotation %s, or remove the entry", job.Name, helmEvents)
 	case time == AfterSync:
-		return fmt.Sprintf("Argo CD creates Job %s only after the promotion, so people could not approve it. "+
+		return fmt.Sprintf("Argo CD creates Job %s only after the promotion, so no approval could cover it. "+
 			"Annotate it with %s: PreSync, or %s", job.Name, argoPhases, useCommand)
 	case ptr.Deref(job.Spec.Completions, 1) > 1 || ptr.Deref(job.Spec.Parallelism, 1) > 1:
-		return fmt.Sprintf("Job %s runs several Pods, but a step runs one. Remove its completions and parallelism, or %s",
+		return fmt.Sprintf("Job %s runs several Pods, but a pre-promotion Job runs one. Remove its completions and parallelism, or %s",
 			job.Name, useCommand)
 	case endsWithSuccess(account) && TimeOf(account) != NoHook:
-		return fmt.Sprintf("Job %s needs ServiceAccount %s, which the tool deletes before the step can run. "+
-			"Let that ServiceAccount and its roles stay (delete policy before-hook-creation), or %s",
+		return fmt.Sprintf("Job %s needs ServiceAccount %s, which the deployment tool deletes before the Job can run. "+
+			"Keep that ServiceAccount and its roles (delete policy before-hook-creation), or %s",
 			job.Name, account.GetName(), useCommand)
 	}
 	return ""
 }
 
-// RunsEarlier is the warning for a step that names a post-upgrade hook.
+// RunsEarlier is the warning for a pre-promotion Job that references a post-upgrade hook.
 func RunsEarlier(job string) string {
-	return "Job " + job + " is a post-upgrade hook, but as a step it runs before the switch, while the old version still serves. " +
-		"If it tests the new version, move its entry to spec.checks.postPromotion"
+	return "Job " + job + " is a post-upgrade hook, but as a pre-promotion Job it runs before the switch, while the old version still " +
+		"serves. If it tests the new version, move its entry to spec.checks.postPromotion"
 }
 
-// Content returns what a step takes from a Job. It is the same for a manifest with its defaults, and before and after Hold.
+// Content returns what a pre-promotion Job inherits from a hook. It is the same for a manifest with its defaults, and before
+// and after Hold.
 //
 //guard:i20
 func Content(job *batchv1.Job) (v1alpha2.JobSpec, error) {
@@ -207,8 +210,8 @@ const (
 )
 
 // Hold changes a new Job so that it starts no Pod, and does not end until the operator sets its completions to 0. Only an Indexed Job
-// allows that write. Kubernetes limits the names of such Jobs, so a Job with another name ends at once, and the operator has to be
-// faster than the tool that deletes it.
+// allows that write. Kubernetes limits the names of such Jobs, so a Job with another name finishes immediately, and the operator has
+// to be faster than the deployment tool that deletes it.
 //
 //guard:i20
 func Hold(job *batchv1.Job) {
@@ -227,7 +230,7 @@ func Hold(job *batchv1.Job) {
 	}
 }
 
-// MayHaveRun reports whether a Job has had a Pod, or can start one. It does not rely on the annotation, which people can write.
+// MayHaveRun reports whether a Job has had a Pod, or can start one. It does not rely on the annotation, which users can write.
 func MayHaveRun(job *batchv1.Job) bool {
 	podHasSucceeded := job.Status.Succeeded > 0 && ptr.Deref(job.Spec.Completions, 1) != 0
 	return ptr.Deref(job.Spec.Parallelism, 1) != 0 || podHasSucceeded || job.Status.Active+job.Status.Failed > 0

@@ -30,18 +30,21 @@ type Stored struct {
 	Job string `json:"-"`
 	// ResourceVersion is that of the Secret.
 	ResourceVersion string `json:"-"`
-	// UID is that of the Job, and Time is when the tool created it.
+	// UID is that of the Job, and Time is when the deployment tool created it.
 	UID  string    `json:"uid"`
 	Time time.Time `json:"time"`
 	// Application is the Helm release or GitOps application of the Job, such as shop. Helm does not mark its hooks, so it is often empty.
 	Application string `json:"application,omitempty"`
-	// Ran is true if the Job has had a Pod, or could start one. That happens if no step named the Job when its tool created it.
+	// Ran is true if the Job has had a Pod, or could start one. That happens if no pre-promotion Job referenced the hook when the
+	// deployment tool created it.
 	Ran bool `json:"ran,omitempty"`
-	// Problem says why the Job cannot be a step, for example because it runs several Pods. It is empty if the Job can.
+	// Problem says why the Job cannot be a pre-promotion Job, for example because it runs several Pods. It is empty if the
+	// Job can.
 	Problem string `json:"problem,omitempty"`
-	// IsNamed is true if a step of any Release named the Job when the operator stored it.
+	// IsNamed is true if a pre-promotion Job of any Release referenced the hook when the operator stored it.
 	IsNamed bool `json:"isNamed,omitempty"`
-	// IsOrdinary is true for a Job without a hook annotation. Its tool does not wait for it before the other objects.
+	// IsOrdinary is true for a Job without a hook annotation. The deployment tool does not wait for it before the other
+	// objects.
 	IsOrdinary bool `json:"isOrdinary,omitempty"`
 	// IsAfterUpgrade is true for a post-upgrade hook.
 	IsAfterUpgrade bool `json:"isAfterUpgrade,omitempty"`
@@ -68,7 +71,7 @@ func Describe(secret metav1.Object) (stored Stored, isHook bool) {
 	return stored, true
 }
 
-// Newest returns the index of the last hook that a step names, or -1.
+// Newest returns the index of the last hook that a pre-promotion Job references, or -1.
 func Newest(all []Stored, ref *v1alpha2.HookRef) int {
 	newest := -1
 	for i, stored := range all {
@@ -79,7 +82,7 @@ func Newest(all []Stored, ref *v1alpha2.HookRef) int {
 	return newest
 }
 
-// NewSecret returns the Secret that stores a Job, with the objects in stored.Config. All of them keep the receipt of their author.
+// NewSecret returns the Secret that stores a Job, with the objects in stored.Config. All of them keep the signature of their author.
 func NewSecret(stored Stored, job *batchv1.Job, config []metav1.Object) (*corev1.Secret, error) {
 	description, err := json.Marshal(stored)
 	if err != nil {

@@ -1,11 +1,12 @@
 // Copyright The Countersign Authors.
 // SPDX-License-Identifier: Apache-2.0
 
-// Package livetemplate finds the Pod template that a Pod really runs. People can edit a ReplicaSet, and Kubernetes then keeps its
-// Pods. At an adoption, an author could so pass off a change as the running version.
+// Package livetemplate finds the Pod template that a Pod really runs. Users can edit a ReplicaSet, and Kubernetes then keeps its
+// Pods. At an adoption, an author could use that to pass off a change as the running version.
 //
 // A Pod also has what admission controllers have added, such as a token or a sidecar. The API server gives these fields no owner in
-// metadata.managedFields, which tells them from fields that somebody has removed from the template:
+// metadata.managedFields, which distinguishes them from fields that were removed from the template
+// (https://kubernetes.io/docs/reference/using-api/server-side-apply/#field-management):
 //
 //	template   Pod                  result
 //	LIMIT=9    LIMIT=1              LIMIT=1

@@ -2,7 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // Package manifests checks whether a candidate is what a pipeline has rendered from Git. If it is, the authors
-// of the commits are the authors of the candidate, and it does not matter which program applied it.
+// of the commits are the authors of the candidate, and it does not matter which service account applied it.
 //
 // Objects in a cluster have defaults that their manifests lack. So the package converts both to the same form,
 // and compares the forms:
@@ -72,7 +72,7 @@ func objectKey(kind v1alpha2.ConfigKind, name string) string { return string(kin
 // Input is a Release with the objects that it uses.
 type Input struct {
 	Spec resolved.Spec
-	// Config are the ConfigMaps and Secrets that the operator copies.
+	// Config are the ConfigMaps and Secrets that the operator snapshots.
 	Config []v1alpha2.ConfigSnapshot
 	// Ports are those in the manifests of the Services, by name.
 	Ports map[string][]corev1.ServicePort
@@ -183,7 +183,7 @@ func normalizeJobs(spec *v1alpha2.ReleaseSpec) {
 
 var checksumFormat = regexp.MustCompile(`^[0-9a-f]{8,64}$`)
 
-// hideChecksums removes the values of annotations such as checksum/secret, with which charts restart Pods. Somebody
+// hideChecksums removes the values of annotations such as checksum/secret, with which charts restart Pods. An attacker
 // could guess a Secret and compare its checksum.
 func hideChecksums(template *corev1.PodTemplateSpec) {
 	for name, value := range template.Annotations {

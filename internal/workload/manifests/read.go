@@ -236,7 +236,7 @@ func (r *rendered) readHooks(spec v1alpha2.ReleaseSpec, namespace string) (map[s
 				continue
 			}
 			if _, isAmbiguous := hooks[use.JobRef.Name]; isAmbiguous {
-				return nil, fmt.Errorf("step %s names several Jobs. Make the name in its jobRef longer", use.Name)
+				return nil, fmt.Errorf("pre-promotion Job %s matches several Jobs. Use a longer name in its jobRef", use.Name)
 			}
 			var job batchv1.Job
 			_, err := r.decodeObject(id, &job)

@@ -3,17 +3,18 @@
 
 // Package mirror makes a Deployment in spec.workloads show the Pods of the application. That Deployment is
 // paused and has no Pods of its own, so Kubernetes would report 0/3 forever. Then kubectl rollout status, Flux
-// and alerts would take the application for broken.
+// and alerts would consider the application unhealthy. See
+// https://kubernetes.io/docs/concepts/workloads/controllers/deployment/#deployment-status.
 //
 // If the operator wrote the status, the Deployment controller would overwrite it, and the two would never stop.
 // So the operator leaves the status to the webhook:
 //
 //	operator   writes the numbers to the annotation countersign.dev/pods
-//	webhook    replaces each status that somebody writes by the result of Status
+//	webhook    replaces every status update with the result of Status
 //
 // Pipelines trust the exit code of kubectl rollout status and of Helm. So the status also shows a rollout in progress while
 // the candidate starts, and a failed rollout if it fails, or is rejected, aborted or rolled back. It never shows that a candidate
-// waits for people.
+// waits for approval.
 //
 // The write of the Deployment controller then changes nothing, so the controller does not repeat it. While the
 // webhook is down, the Deployment can show 0/3 again.
@@ -53,7 +54,7 @@ type Pods struct {
 	Message string `json:"message,omitempty"`
 }
 
-// Rollout is the state that tools read from the condition Progressing.
+// Rollout is the state that clients read from the condition Progressing.
 type Rollout string
 
 // Values of Rollout.

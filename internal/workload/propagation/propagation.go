@@ -1,9 +1,9 @@
 // Copyright The Countersign Authors.
 // SPDX-License-Identifier: Apache-2.0
 
-// Package propagation says which labels and annotations the operator's objects take from those of a team. Cluster policies often
-// require them, and tools for costs and alerts select by them. So the operator takes all of them, except the marks by which
-// tools own, prune, scale or restart an object.
+// Package propagation defines which labels and annotations the operator's objects inherit from a team's objects. Cluster policies
+// often require them, and cost reporting and alerting select by them. So the operator propagates all of them, except the markers
+// that other controllers and deployment tools use to own, prune, scale or restart an object.
 //
 // A Pod inherits only from its Pod template, which is part of the revision. Admission controllers act on a Pod's labels, and the downward
 // API exposes them, so the labels of a Release or a Deployment never reach a Pod. A Pod that runs none of the template's code gets

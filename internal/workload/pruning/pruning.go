@@ -1,9 +1,9 @@
 // Copyright The Countersign Authors.
 // SPDX-License-Identifier: Apache-2.0
 
-// Package pruning keeps an object that an upgrade removes, for as long as the serving version needs it. The tools delete such an
-// object at once. If admission refused that, the upgrade would fail. With a finalizer, Argo CD would wait, and nobody could undo
-// the deletion. But each tool leaves an object that has certain annotations in the cluster. So the operator adds these marks:
+// Package pruning keeps an object that an upgrade removes, for as long as the serving version needs it. Helm, Argo CD and Flux prune
+// such an object immediately. If admission denied that, the upgrade would fail. With a finalizer, Argo CD would wait, and the
+// deletion could not be undone. But each of them skips objects with a certain annotation. So the operator adds these marks:
 //
 //	tool     mark                                           after a promotion has removed the object
 //	Helm     helm.sh/resource-policy: keep                  the operator deletes it, if the Helm release no longer has it
@@ -11,7 +11,9 @@
 //	Flux     kustomize.toolkit.fluxcd.io/prune: disabled    the operator deletes it, if its selector matches no Pod
 //
 // Helm and Argo CD ignore these marks when they uninstall. Flux does not, and an application runs as long as it has a routed
-// Service. So under Flux, the Services of the first workload get no marks, and neither do the objects that Pods need.
+// Service. So under Flux, the Services of the first workload get no marks, and neither do the objects that Pods need. See
+// https://argo-cd.readthedocs.io/en/stable/user-guide/sync-options/#no-prune-resources and
+// https://fluxcd.io/flux/components/kustomize/kustomizations/#prune.
 package pruning
 
 import (
@@ -91,7 +93,7 @@ func (m Marks) Addition() map[string]string {
 // Removal is like Addition, but removes the marks of the operator.
 func (m Marks) Removal() map[string]string { return Marks{Added: m.Added}.Addition() }
 
-// Presence says whether a tool still has a marked object.
+// Presence says whether a deployment tool still has a marked object.
 type Presence int
 
 // Values of Presence.

@@ -1,8 +1,8 @@
 // Copyright The Countersign Authors.
 // SPDX-License-Identifier: Apache-2.0
 
-// Package restart recognizes how tools restart the Pods of a Deployment. Kubernetes has no request for a
-// restart, so each tool changes something in the Pod template:
+// Package restart detects requests to restart a Deployment's Pods. Kubernetes has no restart API, so each client
+// modifies the Pod template:
 //
 //	kubectl rollout restart, Argo CD   annotation kubectl.kubernetes.io/restartedAt
 //	Reloader, strategy annotations     annotation reloader.stakater.com/last-reloaded-from
@@ -30,7 +30,7 @@ import (
 
 // Request is a request to restart Pods, in the annotation RestartRequestAnnotation.
 type Request struct {
-	// User is the user who asked for the restart.
+	// User is the user who requested the restart.
 	User string
 	// Time is the time of the request, in microseconds since 1970.
 	Time int64
@@ -89,7 +89,7 @@ func splitMarks(template *corev1.PodTemplateSpec) (bare *corev1.PodTemplateSpec,
 }
 
 // IsFromPerson reports whether the restart requests of a user come from a person. That includes Argo CD's server, which
-// syncs no manifests, and restarts Pods only when somebody presses its button. Tenants can give a ServiceAccount the
+// syncs no manifests, and restarts Pods only when a user requests it. Tenants can give a ServiceAccount the
 // same name, but they gain nothing, because they can already restart a Release.
 func IsFromPerson(people identity.Rule, user string) bool {
 	if people.IsPerson(user) {
@@ -99,5 +99,5 @@ func IsFromPerson(people identity.Rule, user string) bool {
 }
 
 // KeepsDigests is for a user who restarts the Pods in order to pull a tag again, as in plain Kubernetes.
-const KeepsDigests = "A restart keeps the pinned image digests. To ship a tag that was pushed again, " +
-	"change any annotation of the Pod template, which creates a candidate"
+const KeepsDigests = "A restart keeps the pinned image digests. " +
+	"To deploy a tag that was pushed again, change any annotation of the Pod template, which creates a candidate"

@@ -1,8 +1,8 @@
 // Copyright The Countersign Authors.
 // SPDX-License-Identifier: Apache-2.0
 
-// Package rulekinds knows the objects of a chart that say where traffic goes, and what Pods may do: routes, Roles, RoleBindings and
-// NetworkPolicies. They take effect at once, and a rollback does not restore them. So approvers are told when their rules change, and
+// Package rulekinds lists the kinds in a chart that control traffic routing and Pod permissions: routes, Roles, RoleBindings and
+// NetworkPolicies. They take effect immediately, and a rollback does not restore them. So approvers are told when their rules change, and
 // doctor says who can write the routes.
 package rulekinds
 
@@ -35,7 +35,7 @@ var Routes = []Kind{
 	{"traefik.io", "v1alpha1", "IngressRoute", "ingressroutes"},
 }
 
-// All has the Routes, and the kinds that give rights.
+// All has the Routes, and the kinds that grant permissions.
 var All = slices.Concat(Routes, []Kind{
 	{"networking.k8s.io", "v1", "NetworkPolicy", "networkpolicies"},
 	{"rbac.authorization.k8s.io", "v1", "Role", "roles"},

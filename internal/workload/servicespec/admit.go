@@ -31,7 +31,7 @@ type Admitted struct {
 
 // Admit restores what the operator wrote to a Service, and saves the values of the manifest in annotations instead.
 // manager is the field manager of the request. Admit leaves invalid values and other values for the operator's keys in
-// place, so that the API server refuses them with a message.
+// place, so that the API server rejects them with a message.
 //
 //guard:i1
 func Admit(stored, sent *corev1.Service, manager string) Admitted {
@@ -88,7 +88,7 @@ func (a *Admitted) keepPorts(stored *corev1.Service, wanted []corev1.ServicePort
 	savedHash := Hash(saved.Ports.WithDefaults())
 	wantedHash := Hash(wanted)
 	if savedHash != wantedHash {
-		// A manifest can always return to the stored ports, even if they are more than a status has room for.
+		// A manifest can always return to the stored ports, even if they do not fit into the status.
 		if !areValidPorts(wanted) && wantedHash != Hash(stored.Spec.Ports) {
 			return
 		}

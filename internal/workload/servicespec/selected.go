@@ -41,7 +41,7 @@ func Selected(selector map[string]string, ports []corev1.ServicePort, workloads 
 }
 
 // DeclaresTargetPort reports whether a Pod declares a target port of a Service. Charts often give a worker the labels of
-// their web Pods, but not their port. Such a worker gets no traffic that it could answer.
+// their web Pods, but not their port. Such a worker gets no traffic that it could serve.
 func DeclaresTargetPort(pod corev1.PodSpec, ports []corev1.ServicePort) bool {
 	for _, container := range slices.Concat(pod.Containers, pod.InitContainers) {
 		for _, declared := range container.Ports {
@@ -56,7 +56,7 @@ func DeclaresTargetPort(pod corev1.PodSpec, ports []corev1.ServicePort) bool {
 	return false
 }
 
-// SelectorHash identifies the selector that people wrote last. The receipt for a change of that selector names this hash.
+// SelectorHash identifies the selector in the latest manifest. The signature for a change of that selector names this hash.
 //
 //guard:i6
 func SelectorHash(svc *corev1.Service) string {

@@ -36,10 +36,10 @@ import (
 	"github.com/countersign/countersign/internal/text/jsonsize"
 )
 
-// Kind is the kind of a Service in the receipts for its ports.
+// Kind is the kind of a Service in the signatures for its ports.
 const Kind v1alpha2.ConfigKind = "Service"
 
-// HashLabel is the label by which a Service selects only the old Pods, before the first promotion.
+// HashLabel is the label by which a Service selects only the adopted Pods, before the first promotion.
 const HashLabel = appsv1.DefaultDeploymentUniqueLabelKey
 
 const operatorKeyPrefix = "countersign.dev/"
@@ -48,7 +48,7 @@ func isOperatorKey(key string) bool {
 	return strings.HasPrefix(key, operatorKeyPrefix) || key == HashLabel
 }
 
-// Split returns the keys of a selector that people wrote, and those of the operator. Each is nil if it is empty.
+// Split returns a selector's user-defined keys, and those of the operator. Each is nil if it is empty.
 func Split(selector map[string]string) (manifestKeys, operatorKeys map[string]string) {
 	for key, value := range selector {
 		target := &manifestKeys
@@ -72,7 +72,7 @@ func Join(manifestKeys, operatorKeys map[string]string) map[string]string {
 }
 
 // trustedAnnotation returns an annotation of a Service that belongs to a Release. It returns nil for other Services,
-// because anybody can write their annotations.
+// because any user can write their annotations.
 func trustedAnnotation(svc *corev1.Service, key string) []byte {
 	if svc.Labels[v1alpha2.ReleaseLabel] == "" {
 		return nil
@@ -88,7 +88,7 @@ func Selector(svc *corev1.Service) map[string]string {
 
 // savedSelectorOf returns the selector in the annotation. Without a valid annotation, it returns the selector of the Service.
 //
-// A Service that somebody has created again has the annotation before a Release owns it. So the annotation of a Service
+// A recreated Service has the annotation before a Release owns it. So the annotation of a Service
 // without a Release counts too, but only if that Service has no selector.
 func savedSelectorOf(svc *corev1.Service) map[string]string {
 	if svc.Labels[v1alpha2.ReleaseLabel] == "" && len(svc.Spec.Selector) > 0 {
@@ -134,7 +134,7 @@ func savedPortsOf(svc *corev1.Service) (saved savedPorts) {
 	return saved
 }
 
-// areValidPorts reports whether the API server would accept these ports, and whether a status has room for them.
+// areValidPorts reports whether the API server would accept these ports, and whether they fit into the status.
 func areValidPorts(ports []corev1.ServicePort) bool {
 	if len(ports) == 0 || len(ports) > v1alpha2.MaxServicePorts {
 		return false
@@ -186,7 +186,8 @@ func Hash(ports []corev1.ServicePort) string {
 	}))
 }
 
-// ManifestHash identifies the ports that people wrote last, whether they wait or not. The receipts of a Service name this hash.
+// ManifestHash identifies the ports in the latest manifest, whether or not they await approval. The signatures of a Service name this
+// hash.
 //
 //guard:i6
 func ManifestHash(svc *corev1.Service) string {

@@ -2,14 +2,14 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // Package unmanaged finds the Pods of a namespace that belong to no Release, and for which no policy has an
-// exception. These Pods run without an approval, unless a policy refuses them. The webhook warns about them, and
+// exception. These Pods run without an approval, unless a policy denies them. The webhook warns about them, and
 // the daily inventory and kubectl countersign doctor list them:
 //
 //	rules := unmanaged.RulesOf(policies, "shop")
 //	found := rules.List(releases, pods) // cronjob/backup, deployment/redis
 //
-// The admission policy no-unapproved-pods repeats the rules of Judge, so that the API server refuses such Pods
-// also while the webhook is down.
+// The admission policy no-unapproved-pods repeats the rules of Judge, so that the API server denies such Pods even
+// while the webhook is down.
 //
 // The operator lists these Pods when it needs them. A watch would keep the Pods of all tenants in its memory.
 package unmanaged
@@ -45,11 +45,12 @@ type Rules struct {
 	// Refusals are the policies with the action Deny, sorted by name. A Pod needs an exception in
 	// each, so that no policy can weaken another.
 	Refusals []v1alpha2.WorkloadRule
-	// PodSecurity is the level that the exceptions have to meet. It is empty if no policy refuses.
+	// PodSecurity is the level that the exceptions have to meet. It is empty if no policy has that action.
 	PodSecurity string
-	// AdoptionUntil is until when all of the Refusals let Kubernetes replace the Pods that already ran. It can be zero.
+	// AdoptionUntil is until when all of these policies let Kubernetes replace the Pods that already ran. It can be zero.
 	AdoptionUntil time.Time
-	// reportExceptions are the exceptions of the policies that only report Pods. They count only if no policy refuses.
+	// reportExceptions are the exceptions of the policies that only report Pods. They count only if no policy has the
+	// action Deny.
 	reportExceptions []v1alpha2.WorkloadException
 }
 
@@ -80,7 +81,7 @@ func RulesOf(policies []v1alpha2.ApprovalPolicy, namespace string) (r Rules) {
 		r.PodSecurity, _ = approval.RequiresPodSecurity(approval.Applicable(policies, namespace))
 	}
 	if len(r.Refusals) > maxRefusals {
-		// The ReleaseIndex has no room for all policies. A rule without exceptions weakens none of them.
+		// The ReleaseIndex has no space for all policies. A rule without exceptions weakens none of them.
 		r.Refusals = []v1alpha2.WorkloadRule{{Policy: r.Refusals[0].Policy}}
 	}
 	return r
@@ -90,7 +91,7 @@ func RulesOf(policies []v1alpha2.ApprovalPolicy, namespace string) (r Rules) {
 type Verdict struct {
 	// Allowed is true if the Pod has its exceptions, or needs none.
 	Allowed bool
-	// RefusedBy is the policy that refuses the Pod. If it is empty, the Pod is only reported.
+	// RefusedBy is the policy that denies the Pod. If it is empty, the Pod is only reported.
 	RefusedBy string
 	// Exception names an exception that has the images of the Pod, but lacks something else that the Pod uses.
 	Exception string
@@ -102,7 +103,7 @@ type Verdict struct {
 	Insecure string
 }
 
-// Refused reports whether admission refuses the Pod, and does not only report it.
+// Refused reports whether admission denies the Pod, and does not only report it.
 func (v Verdict) Refused() bool { return v.RefusedBy != "" || v.Insecure != "" }
 
 // Judge looks only at the spec of a Pod, because authors choose its name, labels and owners.
@@ -277,7 +278,7 @@ func (r Rules) List(releases []string, pods []corev1.Pod, found ...string) []str
 // scheduleSuffix is the end of the name of a CronJob's Job: its time in minutes.
 var scheduleSuffix = regexp.MustCompile(`-[0-9]{8}$`)
 
-// Name returns the name by which people know a Pod, such as deployment/redis. Authors can forge an
+// Name returns a Pod's display name, such as deployment/redis. Authors can forge an
 // owner, but that only changes the name in a report.
 func Name(pod *corev1.Pod) string {
 	for _, owner := range pod.OwnerReferences {

@@ -17,18 +17,18 @@ const count = "%.0f"
 var (
 	gateByDigest  = row{"from the apply to the gate, image with a digest, s", "%.1f"}
 	gateByTag     = row{"from the apply to the gate, image with a tag, s", "%.1f"}
-	lostUntilVote = row{"requests lost before the vote", count}
-	afterVote     = row{"from the vote to the first new answer, s", "%.2f"}
+	lostUntilVote = row{"requests lost before the approval", count}
+	afterVote     = row{"from the approval to the first response of the new version, s", "%.2f"}
 	lostInSwitch  = row{"requests lost in the switch", count}
-	afterCrash    = row{"from a crash to good answers, s", "%.1f"}
+	afterCrash    = row{"from a crash to recovery, s", "%.1f"}
 	lostInCrash   = row{"requests lost in the crash", count}
-	afterErrors   = row{"from errors to good answers, s", "%.1f"}
+	afterErrors   = row{"from errors to recovery, s", "%.1f"}
 	lostInErrors  = row{"requests lost in the errors", count}
 
 	gateOfChart       = row{"from the apply to the gate, with a ConfigMap and a Deployment, s", "%.1f"}
 	gateAfterRetry    = row{"from the apply to the gate, if a request was faster than kube-proxy, s", "%.1f"}
-	afterErrorsOnOpen = row{"from errors to good answers on open connections, s", "%.1f"}
-	afterFailover     = row{"from errors to good answers while the leader fails over, s", "%.1f"}
+	afterErrorsOnOpen = row{"from errors to recovery on open connections, s", "%.1f"}
+	afterFailover     = row{"from errors to recovery while the leader fails over, s", "%.1f"}
 
 	rows = []row{
 		gateByDigest, gateByTag, gateOfChart, gateAfterRetry, lostUntilVote, afterVote, lostInSwitch,

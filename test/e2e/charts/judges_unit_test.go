@@ -165,11 +165,11 @@ func TestARefusalNeedsAdvice(t *testing.T) {
 
 func TestSilence(t *testing.T) {
 	for messages, isSilent := range map[string]bool{
-		"Release shop makes it a candidate": true,
-		"Service shop-mail changes at once": true,
-		"This changes Service shop.":        false,
-		"Services api, mail and shop":       false,
-		`services \"shop\" is forbidden`:    false,
+		"Release shop makes it a candidate":     true,
+		"Service shop-mail changes immediately": true,
+		"This changes Service shop.":            false,
+		"Services api, mail and shop":           false,
+		`services \"shop\" is forbidden`:        false,
 	} {
 		if isSilent != (finding{object: "Service shop"}).isSilent(messages) {
 			t.Errorf("%q should be silent: %t", messages, isSilent)
@@ -182,7 +182,7 @@ func passes(r result) bool {
 }
 
 func TestWhatAWarningExcuses(t *testing.T) {
-	const warning = "Service shop changes at once"
+	const warning = "Service shop changes immediately"
 	for _, row := range []struct {
 		judge                      judge
 		impact                     impact

@@ -22,12 +22,12 @@ const (
 
 // These patterns match the causes in the status.
 const (
-	startupCrash      = `container server ended with exit code 1 \(Pod shop-`
+	startupCrash      = `container server exited with code 1 \(Pod shop-`
 	oomKilled         = `Container server of Pod shop-\S+ .*OOMKilled`
 	probeFailed       = `readiness probe failed in container server of Pod shop-`
 	livenessFailed    = `Container server of Pod shop-.*liveness probe`
-	sidecarCrashed    = `Container sidecar of Pod shop-\S+ ended with exit code 1`
-	workerCrashed     = `Container worker of Pod \S+ ended with exit code 2`
+	sidecarCrashed    = `Container sidecar of Pod shop-\S+ exited with code 1`
+	workerCrashed     = `Container worker of Pod \S+ exited with code 2`
 	routeFailed       = `Check route failed`
 	successRateFailed = `Check success-rate failed`
 	orCheckFailed     = `|` + routeFailed + `|` + successRateFailed
@@ -65,7 +65,7 @@ var badVersions = []row{
 	{"limit", "97% of the requests get 429", incident{traits: "limit"},
 		isMissed, rollsBack(120, successRateFailed)},
 	{"slow", "responses take 2.5 seconds", incident{traits: "slow"},
-		isMissed, isNotPromoted("Check route .*did not answer within 1 s")},
+		isMissed, isNotPromoted("Check route .*did not respond within 1 s")},
 	{"conns", "both revisions together exhaust the database's connections", incident{setup: setup{database: true, traits: "pool"}},
 		isMissed, mayRollBack(120)},
 }

@@ -80,7 +80,7 @@ func TestChangeManagement(t *testing.T) {
 	deleteCluster(t, production.Cluster)
 	deleteCluster(t, staging.Cluster)
 	shown := framework.ExecWithoutCluster(t, pluginCommand(t, dir, "audit", "show", "archive", "shop/shop", "2"))
-	if !strings.Contains(shown, "change-ticket says yes (ticket 1); staging says yes") {
+	if !strings.Contains(shown, "change-ticket passed (ticket 1); staging passed") {
 		t.Errorf("the record of v2 lacks its preconditions:\n%s", shown)
 	}
 }

@@ -204,7 +204,7 @@ func TestCommentSurvivesTheLogin(t *testing.T) {
 	b.comment("CHG-7")
 	b.shows("This page may be outdated")
 	b.click("#approve")
-	b.shows("Your login has expired", "Nothing was saved")
+	b.shows("Your session has expired", "Nothing was saved")
 	b.inspect("expired")
 	b.click("#sign-in")
 	b.click("#bob")

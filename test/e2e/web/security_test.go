@@ -104,7 +104,7 @@ func TestSecurityVotes(t *testing.T) {
 		dangling := corev1.EnvVar{Name: "A", ValueFrom: &corev1.EnvVarSource{ConfigMapKeyRef: missing}}
 		s.Apply(t, framework.Developer, s.Manifest("v5", withEnv(dangling)))
 		bob.get(s.path).
-			has(`id="reject"`, `!id="approve"`, "Somebody has changed the spec, so nobody can approve", "demoapp:v5", "!configMapKeyRef")
+			has(`id="reject"`, `!id="approve"`, "The spec has changed, so this candidate cannot be approved", "demoapp:v5", "!configMapKeyRef")
 		bob.send("POST", s.path, "do=reject&digest="+digest)
 		s.Apply(t, framework.Developer, s.Manifest("v5", framework.WithEnv("A", "")))
 		s.AwaitPhase(t, v1alpha2.PhaseRejected)
@@ -181,11 +181,11 @@ func TestSecurityLogin(t *testing.T) {
 	})
 	t.Run("the API server does not accept it", func(t *testing.T) {
 		newAgent(t, serveInProcess(t, webUI(t).Config(t, framework.Admin), server.OIDC{ClientID: "pages"})).signIn("bob", "/").
-			has("does not accept your login", "issuer "+webUI(t).Plane.Issuer().URL, "audience pages", "kubectl countersign web")
+			has("does not accept your credentials", "issuer "+webUI(t).Plane.Issuer().URL, "audience pages", "kubectl countersign web")
 	})
 	t.Run("the API server is away", func(t *testing.T) {
 		a := newAgent(t, serveInProcess(t, &rest.Config{Host: "https://" + freeAddress(t)}, server.OIDC{ClientID: identity.Audience}))
-		a.signIn("bob", "/").has("The cluster does not answer")
+		a.signIn("bob", "/").has("The cluster does not respond")
 		a.send("POST", "/a/b", "do=approve&comment=CHG-9").has("Nothing was saved", "CHG-9", "Review again")
 	})
 	t.Run("requests appear in the metrics", func(t *testing.T) {
@@ -230,9 +230,9 @@ func TestSecurityLoopback(t *testing.T) {
 		framework.Must(t, err)
 		a := newAgent(t, "http://127.0.0.1:"+address.Port())
 		a.get(address.Path + "/me").has("bob@example.com")
-		a.get(address.Path+"/me", "Host", "evil.example.com:"+address.Port()).has("Use the address")
+		a.get(address.Path+"/me", "Host", "evil.example.com:"+address.Port()).has("Use the URL")
 		for _, path := range []string{"/", "/me", address.Path[:20] + "/me", address.Path + "x/me"} {
-			a.get(path).has("Use the address", "!"+address.Path)
+			a.get(path).has("Use the URL", "!"+address.Path)
 		}
 		if c, err := net.DialTimeout("tcp", "127.0.0.2:"+address.Port(), time.Second); err == nil {
 			t.Error("it listens on other addresses", c.Close())
@@ -277,7 +277,7 @@ func TestSecurityApproverOfOneNamespace(t *testing.T) {
 		c.Groups = []string{"reviewers"}
 		c.ID = ""
 	})
-	newAgent(t, webUI(t).URL).signIn("carol", s.path).has("does not prove that you signed in personally", `!id="approve"`)
+	newAgent(t, webUI(t).URL).signIn("carol", s.path).has("do not prove that you signed in personally", `!id="approve"`)
 
 	editIDTokens(t, webUI(t).URL, func(c *identity.Claims) { c.Groups = []string{"reviewers"} })
 	a := newAgent(t, webUI(t).URL)

@@ -19,7 +19,7 @@ func TestSeveralWithoutJavaScript(t *testing.T) {
 	mail := s.Cluster.App(t, s.Namespace, "mail")
 	mail.Apply(t, framework.Developer, framework.NewService(mail.Namespace, mail.Name))
 	mail.Deploy(t, "v1")
-	b.signIn("bob", "/?namespace=several").shows("2 releases wait for you", "Decide on several at once")
+	b.signIn("bob", "/?namespace=several").shows("2 releases wait for you", "Batch review")
 	b.inspect("inbox-several")
 	b.setJavaScript(false)
 	if evaluate[bool](b, `!!document.querySelector(":checked")`) {

@@ -5,7 +5,7 @@
 VAULT_ADDR=https://vault.example.com
 ATTESTATIONS=acme/attestations # the repository that Argo CD or Flux syncs
 REGISTRY_USERNAME=signer
-RENDERED_COMMITS=50 # an older commit of an image bot needs a review or votes
+RENDERED_COMMITS=50 # an older commit of an image bot needs a review or approvals
 
 # The flags of kubectl countersign attest, for images and for manifests.
 ATTEST_FLAGS=(

@@ -48,7 +48,7 @@ read_service() {
   service_file=$here/services/$SERVICE.json
   repository=$(setting ".$SUBJECT.repository")
   own_build=$(setting ".$SUBJECT.ownBuild == true")
-  # GitLab does not say who has triggered a pipeline. There, a caller can only ask for the head of main.
+  # GitLab does not say who has triggered a pipeline. There, a caller can only request the head of main.
   [ "${GITHUB_REPOSITORY:-$repository}" = "$repository" ] || fail "only $repository may ask for the $SUBJECT of $SERVICE."
 }
 
@@ -158,7 +158,7 @@ log_in_to_vault() {
   publish_token=$(jq --raw-output .data.publish <<<"$tokens")
 }
 
-# write_statements FLAG... asks the Git host who wrote and who reviewed the selected paths.
+# write_statements FLAG... queries the Git host for who wrote and who reviewed the selected paths.
 write_statements() {
   GITHUB_TOKEN=$read_token GITLAB_TOKEN=$read_token GITEA_TOKEN=$read_token kubectl-countersign attest --statement \
     --checkout "$work/source.git" "${ATTEST_FLAGS[@]}" "${paths[@]/#/--path=}" "$@" >"$work/statements"

@@ -116,7 +116,7 @@ const introduction = `# Troubleshooting
 
 <!-- Generated from api/v1alpha2/conditions.go by make generate. -->
 
-If a Release does not continue, its conditions say why, and what to do next:
+To troubleshoot a Release that is not progressing, start with its conditions. They report the cause and the next action:
 
 <!-- prepare
 . test/e2e/docs/stage.sh
@@ -137,32 +137,32 @@ test "$(wc -l <<<"$commands")" -gt 15 && (eval "$commands")
 unset -f kubectl
 -->
 
-With the [plugin](../reference/plugin.md), ` + "`kubectl countersign status`" + ` shows the same in one view.
-If a check fails, see [how to fix it](../user-guide/checks.md#fix-a-check-that-does-not-pass).
+With the [plugin](../reference/plugin.md), ` + "`kubectl countersign status`" + ` shows the same information in one view.
+If a check fails, see [troubleshooting for checks](../user-guide/checks.md#common-failures).
 
 If the status never changes, run ` + "`kubectl get deployment countersign-operator -n countersign-system`" + `.
-You may have to [restore the operator](recovery.md#restore-the-operator).
+If it has no available replica, [restore the operator](recovery.md#operator-recovery).
 
-Look up the reason of a condition below. In its command, replace the words in capital letters with your own values.
+Look up the condition's reason below. In the commands, replace the uppercase placeholders with your own values.
 
 `
 
 func page(conditions, reasons []entry) []byte {
 	var b bytes.Buffer
 	b.WriteString(introduction)
-	b.WriteString("## Conditions\n\n| condition | meaning |\n|---|---|\n")
+	b.WriteString("## Conditions\n\n| Condition | Meaning |\n|---|---|\n")
 	for _, c := range conditions {
 		fmt.Fprintf(&b, "| `%s` | %s |\n", c.value, upper(c.means))
 	}
 	b.WriteString("\n## Reasons\n")
 	for _, r := range reasons {
-		fmt.Fprintf(&b, "\n### %s\n\n%s Shown by `%s`.\n\n**Next**: %s\n`%s`\n",
+		fmt.Fprintf(&b, "\n### %s\n\n%s Reported as `%s`.\n\n**Next**: %s\n`%s`\n",
 			r.value, upper(r.means), strings.Join(r.on, "`, `"), r.next, r.run)
 	}
 	return b.Bytes()
 }
 
-// upper makes the first letter a capital one.
+// upper capitalizes the first letter.
 func upper(s string) string {
 	for _, name := range []string{"spec."} { // field names stay as they are
 		if strings.HasPrefix(s, name) {

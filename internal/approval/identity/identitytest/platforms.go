@@ -1,8 +1,8 @@
 // Copyright The Countersign Authors.
 // SPDX-License-Identifier: Apache-2.0
 
-// Package identitytest has the logins and people that the chart sets for each value of platform. The operator gets them
-// as flags, so only tests need them in Go.
+// Package identitytest has the values of logins and people that the chart sets for each value of platform. The operator
+// gets them as flags, so only tests need them in Go.
 package identitytest
 
 import (

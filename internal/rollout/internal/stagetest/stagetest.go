@@ -104,7 +104,7 @@ func (p *Case) addSource() {
 	p.Sources = slices.Insert(p.Sources, 0, source)
 }
 
-// knowPortsOfServices gives each Service a known change that names nobody, unless the Case has its changes. So a table shows only the
+// knowPortsOfServices gives each Service a known change that names no author, unless the Case has its changes. So a table shows only the
 // authors of the objects that it is about.
 func (p *Case) knowPortsOfServices() {
 	if p.Changes == nil {

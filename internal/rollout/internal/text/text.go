@@ -33,7 +33,7 @@ func Sentences(parts ...string) string {
 // List joins names with commas.
 func List(names []string) string { return strings.Join(names, ", ") }
 
-// Describe names a revision for people: its color and short digest. Without colors, its number replaces the color.
+// Describe names a revision for display: its color and short digest. Without colors, its number replaces the color.
 func Describe(r v1alpha2.RevisionStatus) string {
 	if r.TemplateHash == "" {
 		return fmt.Sprintf("revision %d (%s)", r.RevisionNumber, wording.ShortDigest(r.Digest))

@@ -85,7 +85,7 @@ var moves = []move{
 	},
 	{
 		name:   "no review",
-		reason: "nobody with write access approved",
+		reason: "no user with write access approved",
 		apply: func(r *Repository, author, reviewer, style string, files func() map[string]string) {
 			r.Open(author, "Unreviewed", files()).Merge(reviewer, style)
 		},
@@ -118,7 +118,7 @@ var moves = []move{
 	},
 	{
 		name:   "a reviewer without write access",
-		reason: "nobody with write access",
+		reason: "no user with write access",
 		apply: func(r *Repository, author, _, style string, files func() map[string]string) {
 			r.Open(author, "Approved by a guest", files()).Approve("guest").Merge(author, style)
 		},

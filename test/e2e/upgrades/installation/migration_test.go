@@ -26,10 +26,11 @@ func TestMigration(t *testing.T) {
 		"TIME", time.Now().Add(time.Hour).UTC().Format(time.RFC3339),
 		"leave shop", "leave shop --yes",
 	)
+	framework.RequirePackages(t, "jq")
 	newPluginDir := filepath.Dir(framework.PluginBinary(t))
 	c := startOldCluster(t, "migration")
 	helm(t, c.Cluster, "install", "countersign", filepath.Join(c.source, "charts", "countersign"), "--create-namespace",
-		"--set", "image.tag="+oldTag+",operator.replicas=1,webhook.replicas=1")
+		"--set", "image.tag="+oldTag+",operator.replicas=1,webhook.replicas=1,podDisruptionBudget.create=false")
 	loads := c.deployShop(t)
 	const strict = "spec: {otherWorkloads: {action: Refuse}, unknownAuthorPolicy: Refuse, requirements: {start: AfterApproval}}"
 	c.run(t, framework.Admin, "kubectl patch approvalpolicy regulated --type=merge -p '"+strict+"'")
@@ -38,7 +39,7 @@ func TestMigration(t *testing.T) {
 
 	c.run(t, framework.Admin, steps.script(t, "1. Save the configuration"))
 	c.run(t, framework.Developer, steps.script(t, "2. Leave"))
-	export := c.run(t, framework.Admin, steps.script(t, "3. Export the audit trail"))
+	export := c.run(t, framework.Admin, steps.script(t, "3. Export the AuditRecords"))
 	c.expectPlainApplication(t)
 	c.run(t, framework.Admin, steps.script(t, "4. Uninstall"))
 

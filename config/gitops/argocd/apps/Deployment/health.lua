@@ -4,6 +4,7 @@
 -- The health of a Deployment in Argo CD. A Deployment in spec.workloads is always paused, which
 -- would keep its application Suspended and its sync waves waiting. Its Release has the real health.
 -- A script cannot fall back to the built-in check, so the rest gives the same results as that.
+-- See https://argo-cd.readthedocs.io/en/stable/operator-manual/health/
 
 local function health(status, message)
   return {status = status, message = message}

@@ -1,8 +1,8 @@
 -- Copyright The Countersign Authors.
 -- SPDX-License-Identifier: Apache-2.0
 
--- The health of a Release in Argo CD. Suspended means that the Release waits for people, and
--- Degraded that people have to fix something.
+-- The health of a Release in Argo CD. Suspended means that the Release waits for a user, and
+-- Degraded that it needs a fix.
 
 local function health(status, message)
   return {status = status, message = message}

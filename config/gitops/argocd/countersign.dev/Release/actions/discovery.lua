@@ -1,8 +1,9 @@
 -- Copyright The Countersign Authors.
 -- SPDX-License-Identifier: Apache-2.0
 
--- The actions of a Release in Argo CD, with those that are possible now. Votes, break-glass and
--- reviews need a person with personal credentials, so there are no actions for them.
+-- The actions of a Release in Argo CD, with those that are possible now. Approvals, rejections,
+-- break-glass and reviews need a human user with personal credentials, so there are no actions for
+-- them.
 
 local status = obj.status or {}
 local candidate = status.candidate

@@ -1,0 +1,114 @@
+# Copyright The Countersign Authors.
+# SPDX-License-Identifier: Apache-2.0
+
+# These roles have all permissions for namespaced objects, except for Countersign's own CRDs. The chart's value watchNamespaces binds
+# them in single namespaces instead of the whole cluster (docs/security/permissions.md).
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: countersign-operator-workloads
+rules:
+- apiGroups: [apps]
+  resources: [deployments]
+  verbs: [get, list, watch, create, patch, delete]
+- apiGroups: [apps]
+  resources: [deployments/scale, deployments/status]
+  verbs: [patch]
+# The old Pods of a Deployment in spec.workloads, and ReplicaSets that are older than the label of a namespace, or
+# that have outlived their Deployment.
+- apiGroups: [apps]
+  resources: [replicasets]
+  verbs: [list, delete]
+# The active and the previous revision, and the content of their in-place workloads.
+- apiGroups: [apps]
+  resources: [controllerrevisions]
+  verbs: [get, list, watch, create, patch, delete]
+# To tell approvers what their chart runs outside the Release.
+- apiGroups: [apps]
+  resources: [statefulsets, daemonsets]
+  verbs: [list, watch]
+# To tell approvers if the permissions or the routes of their chart have changed.
+- apiGroups: [rbac.authorization.k8s.io]
+  resources: [roles, rolebindings]
+  verbs: [list, watch]
+- apiGroups: [networking.k8s.io]
+  resources: [ingresses, networkpolicies]
+  verbs: [list, watch]
+- apiGroups: [gateway.networking.k8s.io]
+  resources: [httproutes, grpcroutes]
+  verbs: [list, watch]
+- apiGroups: [route.openshift.io]
+  resources: [routes]
+  verbs: [list, watch]
+- apiGroups: [networking.istio.io]
+  resources: [virtualservices]
+  verbs: [list, watch]
+- apiGroups: [traefik.io]
+  resources: [ingressroutes]
+  verbs: [list, watch]
+# To warn about autoscalers that measure both colors.
+- apiGroups: [autoscaling]
+  resources: [horizontalpodautoscalers]
+  verbs: [list]
+# To make the PodDisruptionBudget of a chart count only the Pods that serve.
+- apiGroups: [policy]
+  resources: [poddisruptionbudgets]
+  verbs: [list, watch, patch]
+# An annotation keeps Helm from pruning what the active revision needs. After the promotion, the operator deletes it in Helm's place.
+- apiGroups: [""]
+  resources: [serviceaccounts, persistentvolumeclaims]
+  verbs: [get, patch, delete]
+- apiGroups: [batch]
+  resources: [cronjobs]
+  verbs: [get, list, watch, create, patch, delete]
+# Jobs of checks, and pre-promotion Jobs. A patch starts a suspended Job, or lets a hook complete without a Pod.
+- apiGroups: [batch]
+  resources: [jobs]
+  verbs: [get, list, watch, create, patch, delete]
+# A hook without a Pod counts one success, because some init containers wait for that.
+- apiGroups: [batch]
+  resources: [jobs/status]
+  verbs: [patch]
+- apiGroups: [""]
+  resources: [services]
+  verbs: [get, list, watch, create, patch, delete]
+# A patch sets the deletion cost of a Pod, or removes the routing labels from an unapproved one.
+- apiGroups: [""]
+  resources: [pods]
+  verbs: [get, list, watch, patch, delete]
+- apiGroups: [discovery.k8s.io]
+  resources: [endpointslices]
+  verbs: [get, list, watch]
+# The operator reads the ConfigMaps and Secrets that Releases use, and those in tls.ca of checks. It
+# watches only the metadata of the others. It writes only snapshots, and the Secrets that store hooks.
+- apiGroups: [""]
+  resources: [configmaps, secrets]
+  verbs: [get, list, watch, create, patch, delete]
+- apiGroups: [events.k8s.io]
+  resources: [events]
+  verbs: [create, patch]
+# To write the label admission.countersign.dev/governed. A RoleBinding grants this only for its own namespace.
+- apiGroups: [""]
+  resources: [namespaces]
+  verbs: [patch]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: countersign-webhook-workloads
+rules:
+# The webhook denies a new Release that would replace a running Deployment, and a source that another Release owns.
+- apiGroups: [apps]
+  resources: [deployments]
+  verbs: [get]
+- apiGroups: [batch]
+  resources: [cronjobs, jobs]
+  verbs: [get]
+# It denies a hook as a pre-promotion Job if Helm or Argo CD deletes the ServiceAccount of that hook.
+- apiGroups: [""]
+  resources: [serviceaccounts]
+  verbs: [get]
+# It warns of a Service that selects the Pods of a Release, but is not listed.
+- apiGroups: [""]
+  resources: [services]
+  verbs: [list]

@@ -1,0 +1,94 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+// Package scope defines the namespaces that Countersign watches. By default, it watches all of them. With --watch-namespaces, the chart
+// grants the permissions for Secrets and workloads only in the listed namespaces (docs/security/permissions.md).
+//
+// Countersign's own CRDs stay readable in the whole cluster, so that a Release outside the scope can report that nothing observes it.
+package scope
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	authorizationv1 "k8s.io/api/authorization/v1"
+	"k8s.io/apimachinery/pkg/util/validation"
+	"sigs.k8s.io/controller-runtime/pkg/cache"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/countersign/countersign/api/v1alpha2"
+)
+
+// Scope is a set of namespaces. The zero value contains all namespaces.
+type Scope struct {
+	// namespaces is nil, or begins with the namespace of the self-test.
+	namespaces []string
+	// denied are listed namespaces in which the operator had no permissions when it started.
+	denied []string
+}
+
+// Parse reads a comma-separated list of namespaces. An empty list means all namespaces.
+func Parse(list string) (Scope, error) {
+	if list == "" {
+		return Scope{}, nil
+	}
+	s := Scope{namespaces: []string{v1alpha2.ProbeNamespace}}
+	for name := range strings.SplitSeq(list, ",") {
+		if len(validation.IsDNS1123Label(name)) > 0 {
+			return Scope{}, fmt.Errorf("%q is not a namespace name; list names without wildcards, such as shop,billing", name)
+		}
+		s.namespaces = append(s.namespaces, name)
+	}
+	return s, nil
+}
+
+// IsRestricted reports whether the scope lacks any namespace.
+func (s Scope) IsRestricted() bool { return s.namespaces != nil }
+
+// Has reports whether Countersign watches a namespace.
+func (s Scope) Has(namespace string) bool {
+	return !s.IsRestricted() || slices.Contains(s.namespaces, namespace)
+}
+
+// Explain says why a namespace is outside the scope, and what to do. The text has no final period.
+func (s Scope) Explain(namespace string) string {
+	if slices.Contains(s.denied, namespace) {
+		return "the operator had no permissions in namespace " + namespace + " when it started. " +
+			"Ask the platform team to restore its RoleBinding with helm upgrade, and to restart the operator"
+	}
+	return "Countersign does not watch namespace " + namespace + ". Ask the platform team to add it to the Helm value watchNamespaces"
+}
+
+// ForCache returns the value of cache.Options.DefaultNamespaces.
+func (s Scope) ForCache() map[string]cache.Config {
+	if !s.IsRestricted() {
+		return nil
+	}
+	configs := map[string]cache.Config{}
+	for _, name := range s.namespaces {
+		configs[name] = cache.Config{}
+	}
+	return configs
+}
+
+// WithoutDenied drops the namespaces in which the client may not list Pods, and also returns their names. A tenant can delete
+// their namespace, or the operator's RoleBinding in it. One cache that never syncs would then stop the rollbacks of all tenants.
+//
+//guard:i18
+func (s Scope) WithoutDenied(ctx context.Context, c client.Writer) (permitted Scope, denied []string, err error) {
+	for _, name := range s.namespaces {
+		listPods := &authorizationv1.ResourceAttributes{Namespace: name, Verb: "list", Resource: "pods"}
+		review := &authorizationv1.SelfSubjectAccessReview{Spec: authorizationv1.SelfSubjectAccessReviewSpec{ResourceAttributes: listPods}}
+		if err := c.Create(ctx, review); err != nil {
+			return Scope{}, nil, fmt.Errorf("check the permissions in namespace %s: %w", name, err)
+		}
+		if review.Status.Allowed || name == v1alpha2.ProbeNamespace {
+			permitted.namespaces = append(permitted.namespaces, name)
+		} else {
+			permitted.denied = append(permitted.denied, name)
+		}
+	}
+	return permitted, permitted.denied, nil
+}

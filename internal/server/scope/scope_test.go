@@ -1,0 +1,54 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package scope
+
+import (
+	"context"
+	"strings"
+	"testing"
+
+	authorizationv1 "k8s.io/api/authorization/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/countersign/countersign/api/v1alpha2"
+)
+
+func TestParse(t *testing.T) {
+	all, err := Parse("")
+	if err != nil || !all.Has("shop") || all.ForCache() != nil {
+		t.Errorf("an empty list gives %v, %v", all, err)
+	}
+	two, err := Parse("shop,billing")
+	if err != nil || !two.Has("billing") || !two.Has(v1alpha2.ProbeNamespace) || two.Has("default") || len(two.ForCache()) != 3 {
+		t.Errorf("two namespaces give %v, %v", two, err)
+	}
+	for _, list := range []string{"team-*", "shop,", "shop billing"} {
+		if _, err := Parse(list); err == nil {
+			t.Errorf("%q is accepted", list)
+		}
+	}
+}
+
+// allowedIn is a fake API server that grants permissions in one namespace.
+type allowedIn struct {
+	client.Writer
+	namespace string
+}
+
+func (a allowedIn) Create(_ context.Context, object client.Object, _ ...client.CreateOption) error {
+	review := object.(*authorizationv1.SelfSubjectAccessReview)
+	review.Status.Allowed = review.Spec.ResourceAttributes.Namespace == a.namespace
+	return nil
+}
+
+func TestALostRoleBindingAffectsOnlyItsNamespace(t *testing.T) {
+	listed, _ := Parse("shop,billing")
+	s, _, err := listed.WithoutDenied(t.Context(), allowedIn{namespace: "shop"})
+	if err != nil || !s.Has("shop") || s.Has("billing") || !strings.Contains(s.Explain("billing"), "RoleBinding") {
+		t.Errorf("got %v, %v", s, err)
+	}
+	if s, _, _ := listed.WithoutDenied(t.Context(), allowedIn{}); s.Has("default") {
+		t.Error("without any permissions, the scope has all namespaces")
+	}
+}
