@@ -8,7 +8,7 @@ metadata:
 rules:
 - apiGroups: [countersign.dev]
   resources: [releases]
-  # patch is for the finalizer. The admission policies deny changes of the spec and of votes.
+  # patch is for the finalizer. Admission denies changes of the revision and of approvals.
   verbs: [get, list, watch, patch]
 - apiGroups: [countersign.dev]
   resources: [releases/status]

@@ -83,7 +83,7 @@ type Reconciler struct {
 	Gate Gate
 	// Audit stores the records for auditors. If it is nil, the operator promotes nothing.
 	Audit Audit
-	// Background runs work for a Release beside its reconciles, and then causes one. If it is nil, a reconcile does the work itself.
+	// Background runs work in a goroutine, and then requeues the Release. If it is nil, a reconcile does the work itself.
 	Background func(release types.NamespacedName, work func(context.Context))
 	// Hasher hashes the data of ConfigMaps and Secrets. Memory caches these hashes.
 	Hasher configcopy.Hasher
@@ -121,8 +121,8 @@ func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 		}
 		return reconcile.Result{}, fmt.Errorf("get Release %s: %w", req, err)
 	}
-	if r.blocksNamespaceDeletion(ctx, rel) {
-		return reconcile.Result{}, r.removeFinalizer(ctx, rel)
+	if r.cleanupTimedOut(ctx, rel) {
+		return reconcile.Result{}, r.forceDeletion(ctx, rel)
 	}
 	if !r.Scope.Has(rel.Namespace) {
 		return r.reportUnwatched(ctx, rel)

@@ -15,7 +15,9 @@ import (
 	"github.com/countersign/countersign/api/v1alpha2"
 	"github.com/countersign/countersign/controllers/release/act"
 	"github.com/countersign/countersign/internal/rollout/effect"
+	"github.com/countersign/countersign/internal/rollout/evidence"
 	"github.com/countersign/countersign/internal/rollout/status"
+	"github.com/countersign/countersign/internal/rollout/world"
 )
 
 // cleanupGrace is how long the ordinary cleanup may take in a terminating namespace.
@@ -34,16 +36,16 @@ func (r *Reconciler) reportUnwatched(ctx context.Context, rel *v1alpha2.Release)
 		r.Reporter.Report(rel, before, decision.Events)
 	}
 	if rel.DeletionTimestamp != nil {
-		return reconcile.Result{RequeueAfter: cleanupGrace}, nil // Its namespace can be deleted later.
+		return reconcile.Result{RequeueAfter: cleanupGrace}, nil // A later deletion of the namespace triggers no reconcile.
 	}
 	return reconcile.Result{}, nil
 }
 
-// blocksNamespaceDeletion reports whether the finalizer of a Release would stay forever. Kubernetes deletes the operator's RoleBinding
+// cleanupTimedOut reports whether a Release still delays the deletion of its namespace. Kubernetes deletes the operator's RoleBinding
 // together with the rest of a namespace, so a namespace-scoped operator may be unable to finish its cleanup.
 //
 //guard:i17
-func (r *Reconciler) blocksNamespaceDeletion(ctx context.Context, rel *v1alpha2.Release) bool {
+func (r *Reconciler) cleanupTimedOut(ctx context.Context, rel *v1alpha2.Release) bool {
 	if !r.Scope.IsRestricted() || rel.DeletionTimestamp == nil || !controllerutil.ContainsFinalizer(rel, v1alpha2.Finalizer) {
 		return false
 	}
@@ -54,7 +56,16 @@ func (r *Reconciler) blocksNamespaceDeletion(ctx context.Context, rel *v1alpha2.
 	return r.Now().Sub(namespace.DeletionTimestamp.Time) > cleanupGrace
 }
 
-func (r *Reconciler) removeFinalizer(ctx context.Context, rel *v1alpha2.Release) error {
-	actor := &act.Actor{Client: act.WithDebugLog(r.Client), Live: r.Live, Now: r.Now}
-	return client.IgnoreNotFound(actor.Do(ctx, rel, []effect.Action{effect.RemoveFinalizer{}}))
+//guard:i22
+func (r *Reconciler) forceDeletion(ctx context.Context, rel *v1alpha2.Release) error {
+	w := &world.World{Release: *rel, Now: r.Now()}
+	w.People = r.People
+	r.readAudit(w)
+	actor := &act.Actor{
+		Client: act.WithDebugLog(r.Client),
+		Live:   r.Live,
+		Now:    r.Now,
+		Append: func(ctx context.Context, a effect.Append) error { return r.appendNow(ctx, w, a) },
+	}
+	return client.IgnoreNotFound(actor.Do(ctx, rel, evidence.ForceDeletion(w)))
 }

@@ -75,7 +75,7 @@ type Webhook struct {
 	Now func() time.Time
 	// Lease names the Lease of the operator, which shows whether the operator runs. Optional.
 	Lease client.ObjectKey
-	// OperatorUser is the username of the operator, which can neither change the spec nor vote.
+	// OperatorUser is the username of the operator, which can neither change the revision nor vote.
 	OperatorUser string
 	// WebURL is the base URL of the web UI. Optional.
 	WebURL string

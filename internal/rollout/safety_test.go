@@ -717,6 +717,17 @@ func TestFailedReadShowsInTheStatus(t *testing.T) {
 	w.wantsReady(metav1.ConditionTrue, v1alpha2.ReasonServing)
 }
 
+func TestAnUnwatchedReleaseClaimsNoHealth(t *testing.T) {
+	w := stable(t)
+	d := status.ReportUnwatched(&w.rel, "Countersign does not watch namespace prod", w.now)
+	lint(t, d)
+	w.rel.Status = d.Status
+	w.wantsStalled(v1alpha2.ReasonNamespaceNotWatched, "Nothing observes")
+	w.wantsCondition(v1alpha2.ConditionAvailable, metav1.ConditionUnknown, v1alpha2.ReasonNamespaceNotWatched)
+	w.run()
+	w.wantsReady(metav1.ConditionTrue, v1alpha2.ReasonServing)
+}
+
 func TestOnCallSeesWhatToDo(t *testing.T) {
 	scenarios(t, map[string]func(*testing.T){
 		"no active Pod can start": func(t *testing.T) {

@@ -13,7 +13,6 @@ import (
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha2"
-	"github.com/countersign/countersign/internal/server/scope"
 	corev1 "k8s.io/api/core/v1"
 	policyv1 "k8s.io/api/policy/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"

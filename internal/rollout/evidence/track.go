@@ -111,6 +111,21 @@ func Track(in *world.World, decision effect.Decision, verifier *receipt.Verifier
 	return decision
 }
 
+// ForceDeletion returns the actions that end a deleted Release without its cleanup: store its last records, and remove its finalizer.
+// The World needs only the Release, People and Audit.
+//
+//guard:i22
+func ForceDeletion(in *world.World) []effect.Action {
+	t := tracker{in: in, before: &in.Release.Status, after: &in.Release.Status}
+	t.waiting, _ = Stored(in.Audit.Stored).Missing(t.before)
+	actions := []effect.Action{effect.RemoveFinalizer{}}
+	last, position, err := t.requiredRecord(actions)
+	if position == noAction {
+		return actions
+	}
+	return append([]effect.Action{effect.Append{Records: append(t.waiting, last), Err: err}}, actions...)
+}
+
 // noAction is the position of an action that a decision does not have.
 const noAction = -1
 

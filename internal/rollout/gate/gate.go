@@ -248,7 +248,7 @@ func (g *State) judgeBreakGlass(cand *v1alpha2.CandidateStatus) {
 // It is empty if they have not.
 //
 // After a use of break-glass, approvals wait until it has been reviewed. Another use of break-glass does not wait.
-// Only a veto stops the undoing of a rollback.
+// Only a veto blocks a reinstatement.
 //
 //guard:i1
 func (g *State) PromotionReason() v1alpha2.SwitchReason {

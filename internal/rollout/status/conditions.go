@@ -78,6 +78,7 @@ func reportUnobserved(release *v1alpha2.Release, reason, message, waitingFor str
 	r := &report{in: in, out: effect.NewOutput(in), status: *release.Status.DeepCopy()}
 	stalled := meta.FindStatusCondition(r.status.Conditions, v1alpha2.ConditionStalled)
 	if stalled != nil && stalled.Reason == reason {
+		r.listUncountedVotes()
 		return effect.Decision{Status: r.status} // the error can differ each time
 	}
 

@@ -44,7 +44,7 @@ func Parse(list string) (Scope, error) {
 	return s, nil
 }
 
-// IsRestricted reports whether the scope lacks any namespace.
+// IsRestricted reports whether Countersign watches only the listed namespaces.
 func (s Scope) IsRestricted() bool { return s.namespaces != nil }
 
 // Has reports whether Countersign watches a namespace.
@@ -73,22 +73,50 @@ func (s Scope) ForCache() map[string]cache.Config {
 	return configs
 }
 
-// WithoutDenied drops the namespaces in which the client may not list Pods, and also returns their names. A tenant can delete
-// their namespace, or the operator's RoleBinding in it. One cache that never syncs would then stop the rollbacks of all tenants.
+// WithoutDenied drops the namespaces in which the client may not watch all cached kinds, and also returns their names. A tenant can
+// delete their namespace, or the operator's RoleBinding in it. One cache that never syncs would then stop the rollbacks of all tenants.
 //
 //guard:i18
 func (s Scope) WithoutDenied(ctx context.Context, c client.Writer) (permitted Scope, denied []string, err error) {
 	for _, name := range s.namespaces {
-		listPods := &authorizationv1.ResourceAttributes{Namespace: name, Verb: "list", Resource: "pods"}
-		review := &authorizationv1.SelfSubjectAccessReview{Spec: authorizationv1.SelfSubjectAccessReviewSpec{ResourceAttributes: listPods}}
-		if err := c.Create(ctx, review); err != nil {
+		isAllowed, err := mayFillCaches(ctx, c, name)
+		if err != nil {
 			return Scope{}, nil, fmt.Errorf("check the permissions in namespace %s: %w", name, err)
 		}
-		if review.Status.Allowed || name == v1alpha2.ProbeNamespace {
+		if isAllowed || name == v1alpha2.ProbeNamespace {
 			permitted.namespaces = append(permitted.namespaces, name)
 		} else {
 			permitted.denied = append(permitted.denied, name)
 		}
 	}
 	return permitted, permitted.denied, nil
+}
+
+// cachedResources has the API group of each namespaced resource that package caches watches.
+var cachedResources = map[string]string{
+	"configmaps":           "",
+	"controllerrevisions":  "apps",
+	"cronjobs":             "batch",
+	"deployments":          "apps",
+	"endpointslices":       "discovery.k8s.io",
+	"jobs":                 "batch",
+	"poddisruptionbudgets": "policy",
+	"pods":                 "",
+	"secrets":              "",
+	"services":             "",
+}
+
+func mayFillCaches(ctx context.Context, c client.Writer, namespace string) (bool, error) {
+	for resource, group := range cachedResources {
+		for _, verb := range []string{"list", "watch"} {
+			review := &authorizationv1.SelfSubjectAccessReview{}
+			review.Spec.ResourceAttributes = &authorizationv1.ResourceAttributes{
+				Namespace: namespace, Verb: verb, Group: group, Resource: resource,
+			}
+			if err := c.Create(ctx, review); err != nil || !review.Status.Allowed {
+				return false, err
+			}
+		}
+	}
+	return true, nil
 }

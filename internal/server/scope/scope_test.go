@@ -30,7 +30,7 @@ func TestParse(t *testing.T) {
 	}
 }
 
-// allowedIn is a fake API server that grants permissions in one namespace.
+// allowedIn is a fake API server that grants all permissions in one namespace, and the role view in the others.
 type allowedIn struct {
 	client.Writer
 	namespace string
@@ -38,7 +38,8 @@ type allowedIn struct {
 
 func (a allowedIn) Create(_ context.Context, object client.Object, _ ...client.CreateOption) error {
 	review := object.(*authorizationv1.SelfSubjectAccessReview)
-	review.Status.Allowed = review.Spec.ResourceAttributes.Namespace == a.namespace
+	request := review.Spec.ResourceAttributes
+	review.Status.Allowed = request.Namespace == a.namespace || request.Resource != "secrets"
 	return nil
 }
 

@@ -55,6 +55,14 @@ func TestWatchNamespaces(t *testing.T) {
 
 	// The deletion also takes the operator's RoleBinding. The next operator starts although its list names a missing namespace.
 	cluster.Kubectl(t, framework.Admin, "delete", "namespace", "billing", "--timeout=2m")
+	archive := t.TempDir()
+	plugin := func(args ...string) string {
+		return cluster.Exec(t, framework.Command{Path: framework.PluginBinary(t), Args: append(args, "--context="+framework.Admin)})
+	}
+	plugin("audit", "export", archive)
+	if list := plugin("audit", "list", archive, "--kind=all", "-n", "billing"); !strings.Contains(strings.ToLower(list), "delet") {
+		t.Errorf("the audit trail lacks the deletion:\n%s", list)
+	}
 	cluster.Kubectl(t, framework.Admin, "rollout", "restart", "deployment/"+framework.OperatorName, "-n", framework.SystemNamespace)
 	cluster.AwaitInstallation(t)
 
