@@ -66,7 +66,7 @@ func (o *Options) BindFlags(flags *flag.FlagSet) {
 	flags.Func("watch-namespaces",
 		"comma-separated namespaces in which Releases can run; the operator and the webhook need the same list; empty means all namespaces",
 		func(list string) (err error) {
-			o.scope, err = scope.Parse(list)
+			o.scope, err = scope.Parse(list, v1alpha2.ProbeNamespace)
 			return err
 		})
 	flags.IntVar(&o.workers, "workers", 32,

@@ -97,7 +97,7 @@ const (
 	Blocked
 )
 
-// `Seat` is a required approval that was given.
+// Seat is a required approval that was given.
 type Seat struct {
 	// Policy and Rule are the names of the rule that the approval counts for.
 	Policy, Rule string

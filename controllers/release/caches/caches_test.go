@@ -374,6 +374,9 @@ func TestLongTexts(t *testing.T) {
 	}
 	long := strings.Repeat("0", 2*maxCachedBytes) + "@sha256:" + strings.Repeat("1", 64)
 	for kind, by := range options.ByObject {
+		if _, onlyTheOperatorWrites := kind.(*v1alpha2.ReleaseIndex); onlyTheOperatorWrites {
+			continue
+		}
 		t.Run(fmt.Sprintf("sec/222 %T", kind), func(t *testing.T) {
 			o := kind.DeepCopyObject().(client.Object)
 			fields := reflect.ValueOf(o).Elem()

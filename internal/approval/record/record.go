@@ -200,7 +200,7 @@ type ChangedLine struct {
 	After    string `json:"after,omitempty"`
 }
 
-// `Seat` is an approval that counted.
+// Seat is an approval that counted.
 type Seat struct {
 	// Rule is POLICY/RULE.
 	Rule string    `json:"rule"`

@@ -371,7 +371,7 @@ func (s *Session) MayList(ctx context.Context) (bool, error) {
 // votesPolicy is the admission policy for votes.
 const votesPolicy = "votes-are-personal.countersign.dev"
 
-// `Voters` returns the credentials and the usernames that can vote. Each is empty if the user cannot read it from the admission policy.
+// Voters returns the credentials and the usernames that can vote. Each is empty if the user cannot read it from the admission policy.
 func (s *Session) Voters(ctx context.Context) (identity.Logins, identity.Rule) {
 	votes := &admissionregistrationv1.ValidatingAdmissionPolicy{}
 	if s.Client.Get(ctx, client.ObjectKey{Name: votesPolicy}, votes) != nil {

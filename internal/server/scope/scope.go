@@ -17,8 +17,6 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation"
 	"sigs.k8s.io/controller-runtime/pkg/cache"
 	"sigs.k8s.io/controller-runtime/pkg/client"
-
-	"github.com/countersign/countersign/api/v1alpha2"
 )
 
 // Scope is a set of namespaces. The zero value contains all namespaces.
@@ -29,12 +27,13 @@ type Scope struct {
 	denied []string
 }
 
-// Parse reads a comma-separated list of namespaces. An empty list means all namespaces.
-func Parse(list string) (Scope, error) {
+// Parse reads a comma-separated list of namespaces. An empty list means all namespaces. A restricted scope always has
+// Countersign's own namespace for the self-test.
+func Parse(list, selfTestNamespace string) (Scope, error) {
 	if list == "" {
 		return Scope{}, nil
 	}
-	s := Scope{namespaces: []string{v1alpha2.ProbeNamespace}}
+	s := Scope{namespaces: []string{selfTestNamespace}}
 	for name := range strings.SplitSeq(list, ",") {
 		if len(validation.IsDNS1123Label(name)) > 0 {
 			return Scope{}, fmt.Errorf("%q is not a namespace name; list names without wildcards, such as shop,billing", name)
@@ -78,12 +77,12 @@ func (s Scope) ForCache() map[string]cache.Config {
 //
 //guard:i18
 func (s Scope) WithoutDenied(ctx context.Context, c client.Writer) (permitted Scope, denied []string, err error) {
-	for _, name := range s.namespaces {
+	for i, name := range s.namespaces {
 		isAllowed, err := mayFillCaches(ctx, c, name)
 		if err != nil {
 			return Scope{}, nil, fmt.Errorf("check the permissions in namespace %s: %w", name, err)
 		}
-		if isAllowed || name == v1alpha2.ProbeNamespace {
+		if isAllowed || i == 0 { // An empty scope would have all namespaces.
 			permitted.namespaces = append(permitted.namespaces, name)
 		} else {
 			permitted.denied = append(permitted.denied, name)

@@ -10,21 +10,19 @@ import (
 
 	authorizationv1 "k8s.io/api/authorization/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
-
-	"github.com/countersign/countersign/api/v1alpha2"
 )
 
 func TestParse(t *testing.T) {
-	all, err := Parse("")
+	all, err := Parse("", "probe")
 	if err != nil || !all.Has("shop") || all.ForCache() != nil {
 		t.Errorf("an empty list gives %v, %v", all, err)
 	}
-	two, err := Parse("shop,billing")
-	if err != nil || !two.Has("billing") || !two.Has(v1alpha2.ProbeNamespace) || two.Has("default") || len(two.ForCache()) != 3 {
+	two, err := Parse("shop,billing", "probe")
+	if err != nil || !two.Has("billing") || !two.Has("probe") || two.Has("default") || len(two.ForCache()) != 3 {
 		t.Errorf("two namespaces give %v, %v", two, err)
 	}
 	for _, list := range []string{"team-*", "shop,", "shop billing"} {
-		if _, err := Parse(list); err == nil {
+		if _, err := Parse(list, "probe"); err == nil {
 			t.Errorf("%q is accepted", list)
 		}
 	}
@@ -44,7 +42,7 @@ func (a allowedIn) Create(_ context.Context, object client.Object, _ ...client.C
 }
 
 func TestALostRoleBindingAffectsOnlyItsNamespace(t *testing.T) {
-	listed, _ := Parse("shop,billing")
+	listed, _ := Parse("shop,billing", "probe")
 	s, _, err := listed.WithoutDenied(t.Context(), allowedIn{namespace: "shop"})
 	if err != nil || !s.Has("shop") || s.Has("billing") || !strings.Contains(s.Explain("billing"), "RoleBinding") {
 		t.Errorf("got %v, %v", s, err)
