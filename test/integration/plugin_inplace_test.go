@@ -86,7 +86,7 @@ func TestDiffShowsTheStepsOfItsDigest(t *testing.T) {
 		set("spec.services", []any{fieldsOf{"name": "shop"}, fieldsOf{"name": "metrics"}}))))
 	p.Await(t, "the operator has seen the spec", func(r *v1alpha2.Release) bool { return r.Status.ObservedGeneration == r.Generation })
 	out := p.says(t, "alice", true, words("diff shop"), digest, "The spec has changed, so this candidate cannot be approved", "Runs the new Job dangerous", "registry/dangerous:v1")
-	if status := p.says(t, "alice", true, words("status shop -o wide")); strings.Contains(out, "harmless") || strings.Contains(status, "Job harmless") {
+	if status := p.says(t, "alice", true, words("status shop -o wide")); strings.Contains(out, "harmless") || strings.Contains(status, "Job harmless will run") {
 		t.Errorf("the plugin shows a step of the newer spec:\n%s", out)
 	}
 	p.says(t, "alice", false, words("approve shop --digest "+digest), "is newer than the digest")

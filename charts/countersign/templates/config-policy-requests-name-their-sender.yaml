@@ -160,7 +160,7 @@ spec:
       ? [string(variables.active) + '/' + string(variables.status.active.?epoch.orValue(0))] : [],
       'countersign.dev/leave': oldObject == null ? [] : ['true'],
       'countersign.dev/abort': variables.halted == '' && string(variables.candidate) != '' ? [string(variables.candidate)] : [],
-      'countersign.dev/retry': variables.halted in ['CheckFailed', 'ProgressDeadlineExceeded', 'Aborted', 'ImageDigestLost', 'StepFailed'] ? [string(variables.candidate)] : [],
+      'countersign.dev/retry': variables.halted in ['CheckFailed', 'ProgressDeadlineExceeded', 'Aborted', 'ImageDigestLost', 'JobFailed'] ? [string(variables.candidate)] : [],
       'countersign.dev/restart': variables.active != '' ? [string(variables.active) + '/' + string(int(variables.restarts) + 1)] : []}
   - name: requested
     expression: >-

@@ -150,8 +150,8 @@ func (o *Observer) readSource(
 	case apierrors.IsNotFound(err), isTerminating:
 		problem = fmt.Sprintf("%s does not exist. Create it in namespace %s, or correct the Release", description, rel.Namespace)
 		if rel.Status.Active != nil {
-			problem += ". If helm uninstall has failed without the ClusterRole countersign-release-owner, " +
-				"a person with that role can run it again, and helm rollback undoes it"
+			problem += ". If helm uninstall has failed, rerun it with the ClusterRole countersign-release-owner, " +
+				"or undo it with helm rollback"
 		}
 		return world.Source{Gone: true}, nil, problem, nil
 	case isPermanentError(err):

@@ -14,7 +14,7 @@ local halted = ""
 if candidate ~= nil and candidate.halted ~= nil then
   halted = candidate.halted.reason
 end
-local retryable = {CheckFailed = true, ProgressDeadlineExceeded = true, Aborted = true, StepFailed = true}
+local retryable = {CheckFailed = true, ProgressDeadlineExceeded = true, Aborted = true, JobFailed = true}
 
 -- Rolling back an irreversible revision needs a confirmation, which an action cannot ask for.
 local back = active ~= nil and not active.irreversible and status.previous ~= nil
