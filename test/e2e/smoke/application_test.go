@@ -38,8 +38,8 @@ func TestRegulatedApplication(t *testing.T) {
 	output := app.upgradeChart(t, app.PinnedDemoImage(t, "v1"), "migration.enabled=false")
 	const workloads = 3 // Helm creates them before the Release
 	namesWorkloads := strings.Count(output, "is new, and waits a few seconds") == workloads
-	if !namesWorkloads || strings.Count(output, "Warning:") != workloads+1 || !strings.Contains(output, "countersign wait") {
-		t.Errorf("the installation should print one warning for each workload, and one that names the wait command:\n%s", output)
+	if !namesWorkloads || strings.Count(output, "Warning:") != workloads+1 || !strings.Contains(output, "kubectl describe release") {
+		t.Errorf("the installation should print one warning for each workload, and one that says where to look:\n%s", output)
 	}
 	app.approveCandidate(t, "v1", app.AwaitCandidate(t))
 	app.journal.awaitStarts(t, roleWorker, "v1", 1)

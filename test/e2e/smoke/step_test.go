@@ -56,7 +56,7 @@ func TestStepTimeoutHaltsCandidate(t *testing.T) {
 
 	// Without arguments, the container serves until the kubelet kills it. The message quotes its last log line.
 	deployAndApprove(t, app, "v2", withStep(step{args: "[]", timeoutSeconds: 15, gracePeriodSeconds: 1}))
-	expectHalt(t, app, v1alpha2.ReasonJobFailed, "exceeded job.timeoutSeconds", "draining for")
+	expectHalt(t, app, v1alpha2.ReasonJobFailed, "did not finish within job.timeoutSeconds", "draining for")
 }
 
 // TestDeletedStepRunsAgain deletes the Pod of a step that exits with code 0 on SIGTERM, which must not count as success.
