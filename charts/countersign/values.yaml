@@ -21,9 +21,9 @@ image:
 # Image pull Secrets in the namespace of the release, as a list of {name: …}.
 imagePullSecrets: []
 
-# Name prefix of the Deployments, PDBs, NetworkPolicies, monitoring objects and the web UI.
-# ServiceAccounts and cluster-scoped objects keep their names, because the admission policies
-# refer to them. Defaults to countersign.
+# Name prefix of the Deployments, PodDisruptionBudgets, NetworkPolicies, monitoring objects and
+# the web UI. ServiceAccounts and cluster-scoped objects keep their names, because the admission
+# policies refer to them. Defaults to countersign.
 fullnameOverride: ""
 
 # The CustomResourceDefinitions.
