@@ -120,7 +120,8 @@ func rejectOldCRDs(config *rest.Config) error {
 		return fmt.Errorf("look up the API versions of the cluster: %w", err)
 	}
 	return errors.New("the cluster has the CRDs of Countersign 0.3.0 or earlier, which this version cannot upgrade. " +
-		"The gate is off, and Services cannot be changed. Apply the earlier version again now, and then follow docs/operations/migration.md")
+		"The gate is off, and Services cannot be changed. Apply the earlier version again now, " +
+		"and then follow docs/operations/migration.md")
 }
 
 // clusterID returns the UID of namespace kube-system. It is part of each digest and signature, so
