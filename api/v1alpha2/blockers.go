@@ -15,7 +15,7 @@ type Blockers []Blocker
 
 // Blocker is one thing that blocks a candidate's promotion.
 type Blocker struct {
-	// reason is machine-readable: a condition reason, such as AwaitingApproval, or else Steps, Pods, Checks or Observation.
+	// reason is machine-readable: a condition reason, such as AwaitingApproval, or else Jobs, Pods, Checks or Observation.
 	Reason string `json:"reason"`
 
 	// waitingFor completes the words "waiting for", such as "1 approval from qa".
@@ -57,8 +57,8 @@ const (
 const (
 	// BlockerObservation: the active revision is under observation, so the idle color keeps the previous revision.
 	BlockerObservation = "Observation"
-	// BlockerSteps: a pre-promotion Job has not succeeded yet.
-	BlockerSteps = "Steps"
+	// BlockerJobs: a pre-promotion Job has not succeeded yet.
+	BlockerJobs = "Jobs"
 	// BlockerPods: the candidate lacks available Pods.
 	BlockerPods = "Pods"
 	// BlockerChecks: the prePromotion checks have not passed yet.

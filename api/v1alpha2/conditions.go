@@ -165,7 +165,7 @@ const (
 	// On: Ready=False, Released=False, Stalled=True.
 	// Next: find out what the Job has changed. Then apply a new revision, or retry. Both need new approvals, and rerun
 	//   all pre-promotion Jobs.
-	// Run: kubectl logs -n NAMESPACE -l countersign.dev/release=RELEASE,countersign.dev/step --prefix
+	// Run: kubectl logs -n NAMESPACE -l countersign.dev/release=RELEASE,countersign.dev/pre-promotion-job --prefix
 	ReasonJobFailed = "JobFailed"
 	// ReasonReadFailed: the operator cannot read the objects of the Release, so the rest of the status
 	// can be outdated.
@@ -371,13 +371,13 @@ const (
 	// Next: nothing.
 	// Run: kubectl describe release RELEASE -n NAMESPACE
 	ReasonQuorumMet = "QuorumMet"
-	// ReasonWriteRefused: the API server rejects an object that the operator must write, for example a Deployment with
+	// ReasonWriteDenied: the API server rejects an object that the operator must write, for example a Deployment with
 	// an invalid template.
 	//
 	// On: Ready=False, Released=False, Stalled=True.
 	// Next: fix the cause in the message. The operator retries automatically.
 	// Run: kubectl describe release RELEASE -n NAMESPACE
-	ReasonWriteRefused = "WriteRefused"
+	ReasonWriteDenied = "WriteDenied"
 	// ReasonReinstated: a user reinstated the rolled-back revision, so the candidate needs no new approvals.
 	//
 	// On: Approved=True.

@@ -63,8 +63,8 @@ const (
 	// CheckLabel, on a Job and its Pods, is the name of the check that they run. These
 	// Pods have no color.
 	CheckLabel = "countersign.dev/check"
-	// StepLabel, on a Job and its Pods, is the name of the pre-promotion Job that they run.
-	StepLabel = "countersign.dev/step"
+	// PrePromotionJobLabel, on a Job and its Pods, is the name of the pre-promotion Job that they run.
+	PrePromotionJobLabel = "countersign.dev/pre-promotion-job"
 	// PinLabel is "true" on a Job and its Pod that only resolve image tags to digests. That Pod runs no code.
 	PinLabel = "countersign.dev/pin"
 	// HookLabel is "true" on the Secret in which the operator stores a hook Job, and on a Release whose pre-promotion

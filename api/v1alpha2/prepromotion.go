@@ -89,9 +89,9 @@ func (r *HookRef) Matches(job string) bool {
 // Source identifies the hook among the sources of a revision.
 func (r *HookRef) Source() ConfigRef { return ConfigRef{Kind: JobKind, Name: r.Name} }
 
-// HookSteps returns the pre-promotion Jobs that reference a hook.
-func (s *ReleaseSpec) HookSteps() []PrePromotionJob {
-	return slices.DeleteFunc(slices.Clone(s.PrePromotionJobs), func(step PrePromotionJob) bool { return step.JobRef == nil })
+// HookJobs returns the pre-promotion Jobs that reference a hook.
+func (s *ReleaseSpec) HookJobs() []PrePromotionJob {
+	return slices.DeleteFunc(slices.Clone(s.PrePromotionJobs), func(job PrePromotionJob) bool { return job.JobRef == nil })
 }
 
 // HookChecks returns the checks that name a hook.
@@ -123,8 +123,8 @@ func (u HookUse) String() string {
 
 // HookUses returns the pre-promotion Jobs that name a hook, and then the checks that do.
 func (s *ReleaseSpec) HookUses() (uses []HookUse) {
-	for _, step := range s.HookSteps() {
-		uses = append(uses, HookUse{Name: step.Name, JobRef: step.JobRef})
+	for _, job := range s.HookJobs() {
+		uses = append(uses, HookUse{Name: job.Name, JobRef: job.JobRef})
 	}
 	for _, check := range s.HookChecks() {
 		uses = append(uses, HookUse{Name: check.Name, JobRef: check.JobRef, IsCheck: true})
@@ -220,13 +220,13 @@ type PrePromotionJobStatus struct {
 	CompletionTime *metav1.Time `json:"completionTime,omitempty"`
 }
 
-// StepJobs returns the pre-promotion Jobs that have their own template, each with the path of its field in a
+// JobsWithTemplate returns the pre-promotion Jobs that have their own template, each with the path of its field in a
 // Release.
-func (s *ReleaseSpec) StepJobs() iter.Seq2[string, *JobCheck] {
+func (s *ReleaseSpec) JobsWithTemplate() iter.Seq2[string, *JobCheck] {
 	return func(yield func(string, *JobCheck) bool) {
 		for i := range s.PrePromotionJobs {
-			step := &s.PrePromotionJobs[i]
-			if !step.IsCommand() && step.JobRef == nil && !yield("spec.prePromotionJobs[name="+step.Name+"].job", step.Job.Fields()) {
+			job := &s.PrePromotionJobs[i]
+			if !job.IsCommand() && job.JobRef == nil && !yield("spec.prePromotionJobs[name="+job.Name+"].job", job.Job.Fields()) {
 				return
 			}
 		}

@@ -530,9 +530,9 @@ type RolledBackStatus struct {
 	// vetoedBy is a user who has vetoed the revision since the rollback. It then cannot be reinstated.
 	VetoedBy string `json:"vetoedBy,omitempty" status:"internal"`
 
-	// askedBy is the user whose reinstate request is in progress. Unset if there is none.
+	// requestedBy is the user whose reinstate request is in progress. Unset if there is none.
 	// +optional
-	AskedBy string `json:"askedBy,omitempty"`
+	RequestedBy string `json:"requestedBy,omitempty"`
 }
 
 // RollbackEvidence is what the operator saw when it began a rollback. The Pods terminate soon afterward, but users can
@@ -797,7 +797,7 @@ type CandidateStatus struct {
 
 // UnknownAuthor is a change whose author the operator cannot identify.
 type UnknownAuthor struct {
-	// cause is Changed, NotCopied, Missing, Reverted, Returned, Unlisted, AdoptedChanged, TooManyAuthors or `Program`.
+	// cause is Changed, NotCopied, Missing, Reverted, Returned, Unlisted, AdoptedChanged, TooManyAuthors or Automation.
 	Cause UnknownAuthorCause `json:"cause"`
 	// kind is the kind of the object, such as ConfigMap, Deployment or Service. Unset for other changes.
 	// +optional
@@ -866,8 +866,8 @@ const (
 	CauseAdoptedChanged UnknownAuthorCause = "AdoptedChanged"
 	// CauseTooManyAuthors: the status cannot hold all authors of the ConfigMaps and Secrets.
 	CauseTooManyAuthors UnknownAuthorCause = "TooManyAuthors"
-	// CauseProgram: a controller or pipeline changed the Release on behalf of an unknown person.
-	CauseProgram UnknownAuthorCause = "Program"
+	// CauseAutomation: a controller or pipeline changed the Release on behalf of an unknown person.
+	CauseAutomation UnknownAuthorCause = "Automation"
 )
 
 // UnknownAuthors lists the changes whose author is unknown, most important first.
@@ -921,7 +921,7 @@ func (u UnknownAuthor) String() string {
 		return "the running Pods of Deployment " + u.Name
 	case CauseTooManyAuthors:
 		return "the ConfigMaps and Secrets"
-	case CauseProgram:
+	case CauseAutomation:
 		return "this release through " + u.Name
 	}
 	return object
@@ -1029,8 +1029,8 @@ const (
 	SwitchPromote SwitchReason = "Promote"
 	// SwitchBreakGlass: an on-call engineer promoted the candidate with break-glass.
 	SwitchBreakGlass SwitchReason = "BreakGlass"
-	// SwitchReinstate: a user reinstated the rolled-back revision. The value is the one in the audit archives of all versions.
-	SwitchReinstate SwitchReason = "Undo"
+	// SwitchReinstate: a user reinstated the rolled-back revision.
+	SwitchReinstate SwitchReason = "Reinstate"
 	// SwitchRestore: a cluster administrator confirmed a revision from a backup, or a deleted Release returned.
 	// Its color keeps the traffic.
 	SwitchRestore SwitchReason = "Restore"
@@ -1053,7 +1053,7 @@ type SwitchStatus struct {
 	// firstEpoch is the epoch in the AuditRecord of the switch. Unset unless the switch needed a
 	// new epoch, because a Service was modified.
 	FirstEpoch int64 `json:"firstEpoch,omitempty"`
-	// reason is why traffic moves: Promote, BreakGlass, Undo, Restore, Rollback, Repair, Join or EndOverlap.
+	// reason is why traffic moves: Promote, BreakGlass, Reinstate, Restore, Rollback, Repair, Join or EndOverlap.
 	Reason SwitchReason `json:"reason"`
 	// from is the color that had the traffic. Unset for the first switch.
 	From *Color `json:"from,omitempty"`
@@ -1071,9 +1071,9 @@ type SwitchStatus struct {
 	// request is how a rollback was requested: Rollback, Abort or Apply. Unset for an automatic
 	// rollback, and for other switches.
 	Request RollbackRequest `json:"request,omitempty"`
-	// askedBy is the user who requested a rollback or reinstatement with an annotation, or who
+	// requestedBy is the user who requested a rollback or reinstatement with an annotation, or who
 	// confirmed a restore. Unset without such a request, and if the webhook did not see the user.
-	AskedBy string `json:"askedBy,omitempty"`
+	RequestedBy string `json:"requestedBy,omitempty"`
 	// evidence is what the operator saw when it began a rollback. Unset for other switches.
 	Evidence RollbackEvidence `json:"evidence,omitzero"`
 	// startTime is when the operator recorded the decision.
@@ -1090,8 +1090,8 @@ type SwitchStatus struct {
 
 // VoteStatus explains one approval or rejection.
 type VoteStatus struct {
-	// slot is the part of the annotation key after the slash.
-	Slot string `json:"slot"`
+	// key is the part of the annotation key after the slash, such as alice.
+	Key string `json:"key"`
 	// user is the approver, as authenticated by the API server. Empty if the signature is not
 	// valid.
 	// +optional
@@ -1104,8 +1104,8 @@ type VoteStatus struct {
 	// rule is the rule under which the approval counts, as POLICY/RULE.
 	// +optional
 	Rule string `json:"rule,omitempty"`
-	// why explains why the vote counts or not.
-	Why string `json:"why"`
+	// message explains why the vote counts or not.
+	Message string `json:"message"`
 	// rejects is true for a valid rejection of the current candidate, with or without a veto.
 	Rejects bool `json:"rejects,omitempty" status:"internal"`
 	// vetoReason is the comment on a valid rejection of the candidate, also if its user has no veto. Unset for other votes.
@@ -1187,7 +1187,7 @@ type JobStatus struct {
 type HistoryEntry struct {
 	// epoch is the number of the switch.
 	Epoch int64 `json:"epoch" status:"internal"`
-	// reason is why traffic moved: Promote, BreakGlass, Undo, Restore, Rollback, Repair or Join.
+	// reason is why traffic moved: Promote, BreakGlass, Reinstate, Restore, Rollback, Repair or Join.
 	Reason SwitchReason `json:"reason"`
 	// color is the color that got the traffic.
 	Color Color `json:"color" status:"internal"`
@@ -1221,10 +1221,10 @@ type HistoryEntry struct {
 	// request is how a rollback was requested: Rollback, Abort or Apply. Unset for an automatic
 	// rollback, and for other switches.
 	Request RollbackRequest `json:"request,omitempty" status:"internal"`
-	// askedBy is the user who requested a rollback or reinstatement with an annotation, or who
+	// requestedBy is the user who requested a rollback or reinstatement with an annotation, or who
 	// confirmed a restore. Unset without such a request, and if the webhook did not see the user.
 	// +optional
-	AskedBy string `json:"askedBy,omitempty"`
+	RequestedBy string `json:"requestedBy,omitempty"`
 	// time is when all Services selected the color.
 	Time metav1.Time `json:"time"`
 }

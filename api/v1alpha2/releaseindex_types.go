@@ -82,12 +82,12 @@ type ReleaseIndex struct {
 	// +listType=atomic
 	// +kubebuilder:validation:MaxItems=2048
 	Resizers []string `json:"resizers,omitempty"`
-	// refusals lists the ApprovalPolicies that deny unmanaged workloads. A Pod without a Release
+	// denyRules lists the ApprovalPolicies that deny unmanaged workloads. A Pod without a Release
 	// needs an exception in each.
 	// +optional
 	// +listType=atomic
 	// +kubebuilder:validation:MaxItems=16
-	Refusals []WorkloadRule `json:"refusals,omitempty"`
+	DenyRules []WorkloadRule `json:"denyRules,omitempty"`
 	// adopted lists the Pods that Kubernetes may replace despite these policies. It is unset unless all of these policies have
 	// the namespace in spec.adoptions.
 	// +optional

@@ -23,9 +23,9 @@ type RestartStatus struct {
 	// number is the number in the request. The next request needs a larger one, by at
 	// most 9999999999.
 	Number int64 `json:"number"`
-	// askedBy is the user who requested the restart.
+	// requestedBy is the user who requested the restart.
 	// +optional
-	AskedBy string `json:"askedBy,omitempty"`
+	RequestedBy string `json:"requestedBy,omitempty"`
 	// workload is the only workload that restarts, after a request on its Deployment. Unset if all workloads restart.
 	// +optional
 	Workload string `json:"workload,omitempty"`

@@ -1900,8 +1900,8 @@ func (in *ReleaseIndex) DeepCopyInto(out *ReleaseIndex) {
 		*out = make([]string, len(*in))
 		copy(*out, *in)
 	}
-	if in.Refusals != nil {
-		in, out := &in.Refusals, &out.Refusals
+	if in.DenyRules != nil {
+		in, out := &in.DenyRules, &out.DenyRules
 		*out = make([]WorkloadRule, len(*in))
 		for i := range *in {
 			(*in)[i].DeepCopyInto(&(*out)[i])

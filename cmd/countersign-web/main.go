@@ -46,7 +46,7 @@ type options struct {
 	scopes     string
 	logins     string
 	people     string
-	programs   string
+	automation string
 }
 
 func main() {
@@ -68,7 +68,7 @@ func main() {
 	flags.StringVar(&o.namespaces, "namespaces", "", "namespaces for users who cannot list all Releases, separated by spaces")
 	flags.StringVar(&o.logins, "logins", identity.DefaultLogins, "the same value as for the operator")
 	flags.StringVar(&o.people, "people", identity.DefaultPeople, "the same value as for the operator")
-	flags.StringVar(&o.programs, "automation", "", "the same value as for the operator")
+	flags.StringVar(&o.automation, "automation", "", "the same value as for the operator")
 	flags.StringVar(&o.address, "bind-address", ":8080", "listen address of the web UI, without TLS")
 	flags.StringVar(&o.healthAddress, "health-probe-bind-address", ":8081", "address for /healthz and /metrics")
 	serve.Main(flags, o.run)
@@ -85,7 +85,7 @@ func (o *options) complete() (err error) {
 	if o.site.Logins, err = identity.ParseLogins(o.logins); err != nil {
 		return err
 	}
-	if o.site.People, err = identity.ParseRule(o.people, o.programs); err != nil {
+	if o.site.People, err = identity.ParseRule(o.people, o.automation); err != nil {
 		return err
 	}
 	o.site.Namespaces = strings.Fields(o.namespaces)

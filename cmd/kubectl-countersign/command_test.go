@@ -469,7 +469,7 @@ func TestVoteAgain(t *testing.T) {
 	s.wants(t, nil, "approve shop --digest "+digest+" -m first", true)
 	s.wants(t, nil, "approve shop --digest "+digest, true, "It already has your vote")
 	before := s.release(t)
-	before.Status.Votes = []v1alpha2.VoteStatus{{Slot: "bob", User: bob.User, Decision: "approve", Why: "it has expired", Time: &metav1.Time{Time: s.now}}}
+	before.Status.Votes = []v1alpha2.VoteStatus{{Key: "bob", User: bob.User, Decision: "approve", Message: "it has expired", Time: &metav1.Time{Time: s.now}}}
 	if err := s.client.Update(t.Context(), before); err != nil {
 		t.Fatal(err)
 	}

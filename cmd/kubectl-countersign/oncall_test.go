@@ -67,7 +67,7 @@ func TestEachCommandThatMovesTrafficAsks(t *testing.T) {
 
 func TestTheLastApproverSeesARejection(t *testing.T) {
 	rejected := func(rel *v1alpha2.Release) {
-		vote := v1alpha2.VoteStatus{Slot: "quinn", User: "quinn", Decision: "reject", Rejects: true, VetoReason: "rounds wrongly"}
+		vote := v1alpha2.VoteStatus{Key: "quinn", User: "quinn", Decision: "reject", Rejects: true, VetoReason: "rounds wrongly"}
 		rel.Status.Votes = append(rel.Status.Votes, vote)
 	}
 	s := sitAt(t, "waiting", rejected)

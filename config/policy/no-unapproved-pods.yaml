@@ -61,9 +61,9 @@ spec:
       scope: Namespaced
   matchConditions:
   # workloads-run-as-approved protects Deployments with the label.
-  - name: a-policy-refuses-or-the-size-can-change
+  - name: a-policy-denies-or-the-size-can-change
     expression: >-
-      has(params.refusals) || request.?subResource.orValue('') in ['scale', 'resize'] ||
+      has(params.denyRules) || request.?subResource.orValue('') in ['scale', 'resize'] ||
       request.kind.kind == 'Deployment' && !('countersign.dev/release' in oldObject.metadata.?labels.orValue({}))
   variables:
   - name: operator
@@ -80,7 +80,7 @@ spec:
   # Variables for unmanaged workloads. Only the operator can lift a denial, so its own Pods must always start.
   - name: exempt
     expression: >-
-      !has(params.refusals) || request.userInfo.username == variables.operator ||
+      !has(params.denyRules) || request.userInfo.username == variables.operator ||
       variables.operator.startsWith('system:serviceaccount:' + request.namespace + ':')
   - name: resource
     expression: "request.resource.resource + '/' + request.?subResource.orValue('')"
@@ -120,9 +120,9 @@ spec:
       'runtimeClassName'].all(k, dyn(object).spec[?k] == p[?k]) &&
       dyn(object).spec.?volumes.orValue([]).filter(v, !(v.name in variables.tokens)) == p.?volumes.orValue([]))
   # The policies that have no exception for the Pod.
-  - name: refusing
+  - name: denying
     expression: >-
-      variables.exempt || !variables.starts || variables.adopted ? [] : params.refusals.filter(r, !r.?except.orValue([]).exists(e,
+      variables.exempt || !variables.starts || variables.adopted ? [] : params.denyRules.filter(r, !r.?except.orValue([]).exists(e,
       variables.containers[0].all(c, c.image in e.images &&
       ('*' in e.?commands.orValue([]) ||
       ([c.?command.orValue([]) + c.?args.orValue([])].filter(words, words.size() > 0) +
@@ -205,17 +205,17 @@ spec:
       dyn(oldObject).spec.?selector.?matchLabels[?'countersign.dev/release'].orValue('')
   # Where unmanaged workloads are denied, a deleted Release can leave an unapproved template. A new Release
   # with its name would allow the Pods.
-  - name: refused
+  - name: denied
     expression: >-
       variables.selectsRelease && request.userInfo.username != variables.operator &&
       (params.?releases[?variables.release].orValue(false) ||
       (params.?left[?variables.release].hasValue() ? !variables.scales || request.resource.resource != 'deployments' :
-      has(params.refusals) && dyn(object).?spec.?replicas.orValue(0) > dyn(oldObject).?spec.?replicas.orValue(0)))
+      has(params.denyRules) && dyn(object).?spec.?replicas.orValue(0) > dyn(oldObject).?spec.?replicas.orValue(0)))
   validations:
-  - expression: variables.refusing.size() == 0
+  - expression: variables.denying.size() == 0
     messageExpression: >-
       'You cannot start this Pod, because it belongs to no Release: add its workload to a Release, or ask the platform team ' +
-      'for an exception in unmanagedWorkloads.except of ApprovalPolicy ' + (variables.refusing.size() > 0 ? string(variables.refusing[0]) : '')
+      'for an exception in unmanagedWorkloads.except of ApprovalPolicy ' + (variables.denying.size() > 0 ? string(variables.denying[0]) : '')
   - expression: variables.insecure.size() == 0
     messageExpression: >-
       'You cannot start these containers, because an ApprovalPolicy requires the Pod Security level ' + variables.level +
@@ -224,7 +224,7 @@ spec:
       variables.exempt || !(variables.resource in ['pods/exec', 'pods/attach', 'pods/ephemeralcontainers']) ||
       authorizer.group('countersign.dev').resource('releases').namespace(request.namespace).check('debug').allowed()
     messageExpression: >-
-      'You cannot run commands in Pod ' + request.name + ', because ApprovalPolicy ' + params.refusals[0].policy +
+      'You cannot run commands in Pod ' + request.name + ', because ApprovalPolicy ' + params.denyRules[0].policy +
       ' allows only approved code: ask the platform team for the verb debug on releases in namespace ' + request.namespace
   # The workloads of a deleted Release keep its label in their template. A new Release with the same
   # name would allow their Pods.
@@ -236,14 +236,14 @@ spec:
       'create the Release again, and make the change there'
   # Autoscalers and people can size an in-place workload. Its old ReplicaSets have other content.
   - expression: >-
-      !variables.scales || !variables.refused ||
+      !variables.scales || !variables.denied ||
       request.resource.resource == 'deployments' && dyn(oldObject).status.selector.contains('countersign.dev/in-place=')
     messageExpression: >-
       'You cannot scale ' + request.name + ', because it belongs to Release ' + variables.release + ': scale your own ' +
       'Deployment instead, also in autoscalers. If the Release has spec.template, use kubectl scale release ' + variables.release + ' --replicas=' +
       string(dyn(object).spec.?replicas.orValue(0))
   - expression: >-
-      variables.scales || !variables.refused || variables.controllers.exists(c, c == request.userInfo.username) ||
+      variables.scales || !variables.denied || variables.controllers.exists(c, c == request.userInfo.username) ||
       dyn(object).spec == dyn(oldObject).spec
     messageExpression: >-
       'You cannot change Deployment ' + request.name + ', because Services of Release ' + variables.release + ' can ' +

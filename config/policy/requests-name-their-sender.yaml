@@ -12,7 +12,7 @@
 # writes the name of the user. The name may be missing, so that a rollback also works without the webhook.
 # It is always missing if the user is impersonated.
 #
-# Only a person can undo a rollback or end an observation, and always under their name. A policy has no clock, so the
+# Only a person can reinstate a revision or end an observation, always under their name. A policy has no clock, so the
 # webhook and the operator check the deadline. Only a person who may delete the Release can ask that its
 # deletion ends the protection of the application.
 apiVersion: admissionregistration.k8s.io/v1
@@ -180,7 +180,7 @@ spec:
     expression: >-
       (variables.requested.exists(k, k == 'countersign.dev/rollback') ? 'older revisions must pass the gate again or need break-glass, so ' : '') +
       (variables.undoable && variables.requested.exists(k, k in ['countersign.dev/rollback', 'countersign.dev/retry'])
-      ? 'undo the last rollback with countersign.dev/reinstate if it was a mistake, or ' : '')
+      ? 'reverse the last rollback with countersign.dev/reinstate if it was a mistake, or ' : '')
   validations:
   # Break-glass and its review.
   - expression: oldObject != null || (variables.statements.size() == 0 && variables.receipts.size() == 0)
@@ -277,7 +277,7 @@ spec:
       variables.requested.all(k, !(k in ['countersign.dev/reinstate', 'countersign.dev/end-observation']) ||
       variables.person && variables.personal && (k + '-by') in variables.newAnnotations)
     messageExpression: >-
-      'Only people can undo a rollback or end an observation of Release ' + variables.name + ', with personal credentials that the webhook records ' +
+      'Only people can reinstate a revision or end an observation of Release ' + variables.name + ', with personal credentials that the webhook records ' +
       '(signed in as ' + variables.user + ')'
   - expression: >-
       !variables.requested.exists(k, k == 'countersign.dev/leave') ||

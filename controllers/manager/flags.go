@@ -33,9 +33,9 @@ type Options struct {
 	webhookURL  string
 	clientCA    string
 
-	logins   string
-	people   string
-	programs string
+	logins     string
+	people     string
+	automation string
 
 	keyOverlap time.Duration
 	keyAge     time.Duration
@@ -111,7 +111,7 @@ func (o *Options) BindFlags(flags *flag.FlagSet) {
 	flags.StringVar(&o.people, "people", identity.DefaultPeople,
 		"regular expression for the whole usernames of people; all other users are automation; "+
 			"the admission policies must have the same (docs/security/authentication.md)")
-	flags.StringVar(&o.programs, "automation", "",
+	flags.StringVar(&o.automation, "automation", "",
 		"regular expression for the whole usernames of automation that --people also matches; "+
 			"the admission policies must have the same")
 

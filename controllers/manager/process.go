@@ -64,7 +64,7 @@ func newProcess(ctx context.Context, o Options, stop context.CancelCauseFunc) (*
 	if p.logins, err = identity.ParseLogins(o.logins); err != nil {
 		return nil, err
 	}
-	if p.people, err = identity.ParseRule(o.people, o.programs); err != nil {
+	if p.people, err = identity.ParseRule(o.people, o.automation); err != nil {
 		return nil, err
 	}
 

@@ -102,7 +102,7 @@ func (r *Reconciler) appendNow(ctx context.Context, w *world.World, a effect.App
 		log.FromContext(ctx).Error(err, "The deletion of the Release continues without its audit record")
 		return nil
 	}
-	if act.IsRefused(err) {
+	if act.IsDenied(err) {
 		return err
 	}
 	return errors.New(err.Error()) // it is no conflict, so the operator backs off

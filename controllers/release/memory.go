@@ -25,8 +25,8 @@ type memory struct {
 // Only the ledger of learned needs a lock, because the operator never reconciles one Release twice at the same time.
 type learned struct {
 	uid types.UID
-	// `refused` is the last write that the API server rejected, for the spec of this generation.
-	refused    string
+	// denied is the last write that the API server rejected, for the spec of this generation.
+	denied     string
 	generation int64
 	written    map[v1alpha2.Slot]world.TemplateWrite
 	outdated   []string
@@ -57,7 +57,7 @@ func (m *memory) addToWorld(w *world.World, watched time.Time) {
 	l := m.of(&w.Release)
 	w.PostponedSince = l.postponed
 	if l.generation == w.Release.Generation {
-		w.RefusedWrite = l.refused
+		w.DeniedWrite = l.denied
 	}
 	if !l.unread.IsZero() && w.Now.Sub(l.unread) >= unreadFor {
 		l.readAgain = w.Now.Truncate(time.Microsecond)
@@ -102,10 +102,10 @@ func (m *memory) cacheIsOutdated(w *world.World) bool {
 func (m *memory) noteActionResult(rel *v1alpha2.Release, err error) (over bool) {
 	switch l := m.of(rel); {
 	case err == nil:
-		over = l.refused != ""
-		l.refused = ""
-	case act.IsRefused(err):
-		l.refused = err.Error()
+		over = l.denied != ""
+		l.denied = ""
+	case act.IsDenied(err):
+		l.denied = err.Error()
 		l.generation = rel.Generation
 	}
 	return over

@@ -220,8 +220,8 @@ func (r *Reconciler) carryOut(
 
 	// Report.
 	events := decision.Events
-	if act.IsRefused(err) {
-		events = append(slices.Clone(events), effect.WriteRefusedEvent(err.Error()))
+	if act.IsDenied(err) {
+		events = append(slices.Clone(events), effect.WriteDeniedEvent(err.Error()))
 	}
 	if r.Reporter != nil && (len(events) > 0 || !postponed) {
 		r.Reporter.Report(rel, before, events)
@@ -236,7 +236,7 @@ func (r *Reconciler) scheduleNext(
 	ctx context.Context, rel *v1alpha2.Release, decision effect.Decision, err error,
 ) (reconcile.Result, error) {
 	over := r.memory.noteActionResult(rel, err)
-	if act.IsRefused(err) {
+	if act.IsDenied(err) {
 		log.FromContext(ctx).Error(err, "The API server rejected a write")
 		next := r.requeueAtWakeTime(decision)
 		if next.RequeueAfter == 0 || next.RequeueAfter > maxBackoff {

@@ -257,7 +257,7 @@ func TestRefusedWriteIsReported(t *testing.T) {
 				t.Errorf("got %v", err)
 			}
 			last := r.reported[len(r.reported)-1]
-			if reported := last.Reason == effect.EventWriteRefused && last.Warning; reported != tc.reported {
+			if reported := last.Reason == effect.EventWriteDenied && last.Warning; reported != tc.reported {
 				t.Errorf("it reports %+v", r.reported)
 			}
 			if tc.reported && !strings.Contains(last.Message, tc.with.Error()+". The operator keeps retrying") {

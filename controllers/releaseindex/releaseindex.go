@@ -204,7 +204,7 @@ func Write(
 	next.Resizers = approval.TrustedTo(approval.Applicable(policies.Items, namespace), v1alpha2.ResizePods)
 	next.Resizers = next.Resizers[:min(len(next.Resizers), v1alpha2.IndexLimit)]
 	workloadRules := unmanaged.RulesOf(policies.Items, namespace)
-	next.Refusals = workloadRules.Refusals
+	next.DenyRules = workloadRules.DenyRules
 	next.PodSecurity = workloadRules.PodSecurity
 	if err := adopt(next, workloadRules); err != nil {
 		return nil, fmt.Errorf("list the Pods to adopt: %w", err)

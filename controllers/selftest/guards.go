@@ -44,8 +44,8 @@ type guard struct {
 	missedTests int
 	// lastMissErr is the error of the last test that got no answer.
 	lastMissErr error
-	// refusedByOtherRule is true if another admission rule denied the last test.
-	refusedByOtherRule bool
+	// deniedByOtherRule is true if another admission rule denied the last test.
+	deniedByOtherRule bool
 }
 
 // addResult adds the result of a test. A missing answer neither causes a fault nor clears one.

@@ -25,14 +25,14 @@ const attemptName = "attempt"
 func (t *Tester) forgeVote(ctx context.Context) error {
 	rel := exampleRelease()
 	rel.Annotations = map[string]string{v1alpha2.VotePrefix + "probe": "sha256:" + strings.Repeat("0", 64)}
-	return expectRefusalBy(guardVotes, t.Probe.Create(ctx, rel))
+	return expectDenialBy(guardVotes, t.Probe.Create(ctx, rel))
 }
 
 // addEndpoints tries to add endpoints to a Service that the ReleaseIndex lists.
 func (t *Tester) addEndpoints(ctx context.Context) error {
 	slice := inProbeNamespace(&discoveryv1.EndpointSlice{AddressType: discoveryv1.AddressTypeIPv4}, attemptName)
 	slice.Labels = map[string]string{discoveryv1.LabelServiceName: v1alpha2.ProbeService}
-	return expectRefusalBy(guardEndpoints, t.Probe.Create(ctx, slice))
+	return expectDenialBy(guardEndpoints, t.Probe.Create(ctx, slice))
 }
 
 // ensureIndex creates the ReleaseIndex for addEndpoints. Package releaseindex then maintains it.
@@ -49,20 +49,20 @@ func (t *Tester) ensureIndex(ctx context.Context) error {
 // notReady is part of the error from an API server that has not loaded its policies yet.
 const notReady = "not yet ready to handle request"
 
-// isRefusal reports whether the API server rejected the request itself, and not because it is overloaded.
-func isRefusal(err error) bool {
-	hasRefusalStatus := apierrors.IsForbidden(err) || apierrors.IsInvalid(err) || apierrors.IsNotFound(err)
-	return hasRefusalStatus && !strings.Contains(err.Error(), notReady)
+// isDenial reports whether the API server rejected the request itself, and not because it is overloaded.
+func isDenial(err error) bool {
+	hasDenialStatus := apierrors.IsForbidden(err) || apierrors.IsInvalid(err) || apierrors.IsNotFound(err)
+	return hasDenialStatus && !strings.Contains(err.Error(), notReady)
 }
 
 var (
-	// ownRefusal matches the denials that the Countersign installation causes: by its policies, by its webhook,
+	// ownDenial matches the denials that the Countersign installation causes: by its policies, by its webhook,
 	// or for lack of its roles or its namespace.
-	ownRefusal = regexp.MustCompile(`(ValidatingAdmissionPolicy '|webhook ")[a-z-]+\.countersign\.dev['"]` +
+	ownDenial = regexp.MustCompile(`(ValidatingAdmissionPolicy '|webhook ")[a-z-]+\.countersign\.dev['"]` +
 		`|User "[^"]+" cannot ` +
 		`|because it is being terminated`)
-	// admissionRefusal matches denials by policies and webhooks, which can have any status code.
-	admissionRefusal = regexp.MustCompile(`denied (the )?request|failed calling webhook`)
+	// admissionDenial matches denials by policies and webhooks, which can have any status code.
+	admissionDenial = regexp.MustCompile(`denied (the )?request|failed calling webhook`)
 )
 
 // errOtherRule means that another admission rule denied a test, such as a list of allowed registries. That
@@ -70,15 +70,15 @@ var (
 // policy.
 var errOtherRule = errors.New("another admission rule denies the test")
 
-// isRefusalByOtherRule reports whether a rule that is not Countersign's denied the request.
+// isDenialByOtherRule reports whether a rule that is not Countersign's denied the request.
 //
 //guard:i1
-func isRefusalByOtherRule(err error) bool {
-	if err == nil || ownRefusal.MatchString(err.Error()) {
+func isDenialByOtherRule(err error) bool {
+	if err == nil || ownDenial.MatchString(err.Error()) {
 		return false
 	}
-	forbiddenOrInvalid := isRefusal(err) && !apierrors.IsNotFound(err)
-	return forbiddenOrInvalid || admissionRefusal.MatchString(err.Error())
+	forbiddenOrInvalid := isDenial(err) && !apierrors.IsNotFound(err)
+	return forbiddenOrInvalid || admissionDenial.MatchString(err.Error())
 }
 
 // classifyError says what the error of a request proves: nothing, or a fault of the installation.
@@ -86,24 +86,24 @@ func isRefusalByOtherRule(err error) bool {
 //guard:i1
 func classifyError(err error, request string) error {
 	switch {
-	case isRefusalByOtherRule(err):
+	case isDenialByOtherRule(err):
 		return fmt.Errorf("%w: %w", errOtherRule, err)
-	case isRefusal(err):
+	case isDenial(err):
 		return newFault("the API server rejected %s: %w", request, err)
 	}
 	return err
 }
 
-// expectRefusalBy returns nil if this policy denied the request. It is a fault if another part of Countersign
+// expectDenialBy returns nil if this policy denied the request. It is a fault if another part of Countersign
 // denies the request first.
 //
 //guard:i1
-func expectRefusalBy(name string, answer error) error {
+func expectDenialBy(name string, answer error) error {
 	switch {
 	case answer == nil:
 		return newFault("ValidatingAdmissionPolicy %s allowed a forbidden request. %s",
 			name, policy.ReplaceAdvice("ValidatingAdmissionPolicy", name))
-	case isRefusal(answer) && strings.Contains(answer.Error(), "ValidatingAdmissionPolicy '"+name+"' with binding"):
+	case isDenial(answer) && strings.Contains(answer.Error(), "ValidatingAdmissionPolicy '"+name+"' with binding"):
 		return nil
 	}
 	return classifyError(answer, "the test for another reason")

@@ -23,7 +23,7 @@ func (t *Tester) roundTrip(ctx context.Context) error {
 	rel := exampleRelease()
 	rel.Spec.Template.Annotations = map[string]string{"try": rand.Text()}
 	err := t.Operator.Create(ctx, rel, client.DryRunAll)
-	if err != nil && !isRefusal(err) && strings.Contains(err.Error(), fmt.Sprintf("webhook %q", t.Manifests.Webhook.Webhooks[0].Name)) {
+	if err != nil && !isDenial(err) && strings.Contains(err.Error(), fmt.Sprintf("webhook %q", t.Manifests.Webhook.Webhooks[0].Name)) {
 		return fmt.Errorf("%w: %w", errNoWebhook, err)
 	}
 	if err != nil {

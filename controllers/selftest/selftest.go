@@ -242,13 +242,13 @@ func (t *Tester) saveFindings(ctx context.Context, findings []finding) (passed b
 	t.mu.Lock()
 	for _, f := range findings {
 		g := t.findOrAddGuard(f.guard)
-		refusedByOtherRule := errors.Is(f.err, errOtherRule)
-		if refusedByOtherRule && !g.refusedByOtherRule {
+		deniedByOtherRule := errors.Is(f.err, errOtherRule)
+		if deniedByOtherRule && !g.deniedByOtherRule {
 			log.FromContext(ctx).WithName("gate").Info("Only the comparison with the manifests tests this guard",
 				"guard", f.guard, "cause", f.err.Error())
 		}
-		g.refusedByOtherRule = refusedByOtherRule
-		if refusedByOtherRule {
+		g.deniedByOtherRule = deniedByOtherRule
+		if deniedByOtherRule {
 			f.err = g.fault // only a passed test clears a fault
 		}
 		g.addResult(f.err)

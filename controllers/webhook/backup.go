@@ -48,7 +48,7 @@ func (r *request) isAdministrator() bool {
 	}
 	isCertificate := func(credentialID string) bool { return strings.HasPrefix(credentialID, "X509") }
 	hasCertificate := slices.ContainsFunc(r.req.UserInfo.Extra[identity.CredentialID], isCertificate)
-	return hasCertificate && !identity.OfKubernetes(r.user) && !r.people.NamesProgram(r.user)
+	return hasCertificate && !identity.OfKubernetes(r.user) && !r.people.NamesAutomation(r.user)
 }
 
 // checkRestorer denies automation that the policies do not name. RBAC is not enough: a GitOps controller has

@@ -34,11 +34,11 @@ func (w *Webhook) admitBreakGlass(ctx context.Context, r *request, s *receipt.St
 	subject, doubt := w.approvalSubject(r)
 	s.Groups = r.namedGroups(policies)
 	if ok, why := approval.MayBreakGlass(policies, subject, r.user, s.Groups); !ok {
-		refused := withExplanation("You cannot use break-glass for Release "+r.new.Name, withDoubt(why, doubt))
+		denied := withExplanation("You cannot use break-glass for Release "+r.new.Name, withDoubt(why, doubt))
 		if slices.Contains(subject.Authors, r.user) {
-			refused = r.explainAuthorship("use break-glass for it")
+			denied = r.explainAuthorship("use break-glass for it")
 		}
-		return deny("Ineligible", "%s\nDetails: %s", refused, r.kubectlDescribe())
+		return deny("Ineligible", "%s\nDetails: %s", denied, r.kubectlDescribe())
 	}
 
 	votes := receipt.Votes(r.old, w.Cluster, w.Verifier)
@@ -94,8 +94,8 @@ func (w *Webhook) admitReview(ctx context.Context, r *request, s *receipt.Statem
 		subject.Contributors = candidate.Contributors
 	}
 	if ok, why := approval.MayReview(policies, subject, pending.Users(), r.user, s.Groups, s.Permitted...); !ok {
-		refused := withExplanation(fmt.Sprintf("You cannot review break-glass %q", pending.Ticket), why)
-		return deny("Ineligible", "%s\nDetails: %s", refused, r.kubectlDescribe())
+		denied := withExplanation(fmt.Sprintf("You cannot review break-glass %q", pending.Ticket), why)
+		return deny("Ineligible", "%s\nDetails: %s", denied, r.kubectlDescribe())
 	}
 	return nil
 }

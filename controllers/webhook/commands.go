@@ -137,9 +137,9 @@ func (r *request) warnOfRollbackRisks() {
 		}
 	}
 
-	for _, step := range status.PrePromotionJobs {
-		if step.Digest == status.Active.Digest {
-			r.warn("The rollback does not undo Job %s, so the previous version runs on the data that it has changed", step.Name)
+	for _, job := range status.PrePromotionJobs {
+		if job.Digest == status.Active.Digest {
+			r.warn("The rollback does not undo Job %s, so the previous version runs on the data that it has changed", job.Name)
 		}
 	}
 	for _, old := range ptr.Deref(target, v1alpha2.RevisionStatus{}).Config {
@@ -277,7 +277,7 @@ func isRollbackWithReason(rel *v1alpha2.Release, value string) bool {
 	return request == rel.Status.Active.RollbackRequest() && len(reason) <= receipt.MaxComment
 }
 
-// reinstateTarget returns the revision that the last rollback replaced, if people can undo that rollback now.
+// reinstateTarget returns the revision that the last rollback replaced, if people can reinstate it now.
 //
 //guard:i6
 func (w *Webhook) reinstateTarget(rel *v1alpha2.Release) (digest, whyNot string) {

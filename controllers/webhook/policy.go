@@ -111,8 +111,8 @@ func policyWarnings(policy approval.Policy) []string {
 		warnings = append(warnings, "With attestations, only the users in spec.people of a policy can approve; "+
 			"list each approver with their Git accounts, as in github:alice#583231")
 	}
-	hasBreakGlassOrPrograms := policy.BreakGlass != nil || len(policy.Programs) > 0
-	if !hasRules && !policy.WithoutApproval && hasBreakGlassOrPrograms {
+	hasBreakGlassOrAutomation := policy.BreakGlass != nil || len(policy.TrustedAutomation) > 0
+	if !hasRules && !policy.WithoutApproval && hasBreakGlassOrAutomation {
 		warnings = append(warnings, "This policy has no rules, so its breakGlass and trustedAutomation can only restrict other policies. "+
 			"A group or identity counts only if this policy lists it too")
 	}

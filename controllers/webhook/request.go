@@ -234,20 +234,20 @@ func (r *request) kubectlGetWide() string {
 const maxFirstLine = 100
 
 // withExplanation appends an explanation to a denial. The advice goes to its own line, and so does a long reason.
-func withExplanation(refused string, why approval.Explanation) string {
-	if text := refused + ": " + why.Reason + "."; len(text) <= maxFirstLine {
-		refused = text
+func withExplanation(denied string, why approval.Explanation) string {
+	if text := denied + ": " + why.Reason + "."; len(text) <= maxFirstLine {
+		denied = text
 	} else {
-		refused += ":" + bulletList([]string{why.Reason})
+		denied += ":" + bulletList([]string{why.Reason})
 	}
 	if why.Advice == "" {
-		return refused
+		return denied
 	}
-	refused += "\n" + strings.ToUpper(why.Advice[:1]) + why.Advice[1:]
+	denied += "\n" + strings.ToUpper(why.Advice[:1]) + why.Advice[1:]
 	if why.Command != "" {
-		return refused + ": " + why.Command
+		return denied + ": " + why.Command
 	}
-	return refused + "."
+	return denied + "."
 }
 
 // bulletList formats a list with one item per line.

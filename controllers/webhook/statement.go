@@ -236,7 +236,7 @@ func (w *Webhook) addReceipt(ctx context.Context, r *request, k statementKind, s
 
 	envelope, err := w.Signer.Sign(ctx, k.Kind, s)
 	if err != nil {
-		return fmt.Errorf("slot %s: %w", s.Slot, err)
+		return fmt.Errorf("annotation key %s: %w", s.Slot, err)
 	}
 	r.annotations[k.ReceiptPrefix+s.Slot] = receipt.Format(r.user, s.Summary(), envelope)
 	return nil

@@ -95,7 +95,7 @@ type dryRunObject struct {
 	pathInRelease string
 }
 
-// dryRunObjectsOf returns an object for the Pod template and for each step of a spec, except for large templates.
+// dryRunObjectsOf returns an object for the Pod template and for each pre-promotion Job of a spec, except for large templates.
 func dryRunObjectsOf(spec *v1alpha2.ReleaseSpec) (all []dryRunObject) {
 	isTestable := func(t *corev1.PodTemplateSpec) bool { return len(t.Spec.Containers) > 0 && t.Size() <= maxDryRunBytes }
 	if template := *spec.Template.DeepCopy(); isTestable(&template) {

@@ -117,7 +117,7 @@ func (w *Webhook) handleUnmanagedWorkload(ctx context.Context, req admission.Req
 	}
 	rules := unmanaged.RulesOf(policies.Items, req.Namespace)
 	verdict := rules.Judge(workload.podSpec())
-	if !verdict.Refused() && w.testsActiveVersion(ctx, req, &workload) {
+	if !verdict.Denied() && w.testsActiveVersion(ctx, req, &workload) {
 		return allowed.WithWarnings(kindAndName(req) + " is a hook that runs without approval, and reaches the active version. " +
 			"That is the old one until the promotion. " +
 			"To test the new version, name a post-upgrade Job in spec.checks.postPromotion[].jobRef")
@@ -127,18 +127,18 @@ func (w *Webhook) handleUnmanagedWorkload(ctx context.Context, req admission.Req
 	}
 
 	release := w.releaseOfRun(ctx, req.Namespace, &workload)
-	if verdict.Refused() && replacesPods(req, &workload) {
+	if verdict.Denied() && replacesPods(req, &workload) {
 		return admission.Denied(fmt.Sprintf("You cannot change the Pods of %s: "+
 			"Kubernetes would terminate the running ones, and the ApprovalPolicies deny the new ones.\n"+
 			"First ask the platform team for an exception in spec.unmanagedWorkloads that allows the new Pods.", kindAndName(req)))
 	}
-	if verdict.Refused() && req.Operation == admissionv1.Update && w.Now().Before(rules.AdoptionUntil) {
+	if verdict.Denied() && req.Operation == admissionv1.Update && w.Now().Before(rules.AdoptionUntil) {
 		return allowed.WithWarnings(kindAndName(req) + " belongs to no Release yet. During the adoption, its new Pods start without " +
 			"approval if they run the same containers as before, and are denied otherwise")
 	}
 	warning := unmanagedWorkloadWarning(req, &workload, verdict, release)
 	if req.Operation == admissionv1.Create && req.Kind.Kind != "Job" {
-		warning += w.describeServicesOf(ctx, req.Namespace, workload.Spec.Template, verdict.Refused())
+		warning += w.describeServicesOf(ctx, req.Namespace, workload.Spec.Template, verdict.Denied())
 	}
 	return allowed.WithWarnings(warning)
 }
@@ -178,7 +178,7 @@ func (w *Webhook) warnOfDeniedCronJobs(ctx context.Context, r *request) error {
 		return nil
 	}
 	for _, workload := range w.specWithSources(ctx, r, cronJobs).Workloads {
-		if workload.Kind == v1alpha2.CronJobKind && !workload.Unread && rules.Judge(&workload.Pod().Spec).Refused() {
+		if workload.Kind == v1alpha2.CronJobKind && !workload.Unread && rules.Judge(&workload.Pod().Spec).Denied() {
 			r.warn("%s", unmanaged.DescribeDeniedCronJob(workload.Source))
 		}
 	}
@@ -221,8 +221,8 @@ func (w *Webhook) describeServicesOf(ctx context.Context, namespace string, temp
 func unmanagedWorkloadWarning(req admission.Request, workload *anyWorkload, verdict unmanaged.Verdict, release string) string {
 	name := kindAndName(req)
 	result := "it runs without approval"
-	if verdict.RefusedBy != "" {
-		result = "it cannot run (ApprovalPolicy " + verdict.RefusedBy + ")"
+	if verdict.DeniedBy != "" {
+		result = "it cannot run (ApprovalPolicy " + verdict.DeniedBy + ")"
 	}
 	const ask = "ask the platform team for an exception"
 	hookTime := hook.TimeOf(&workload.Metadata)

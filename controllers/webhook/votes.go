@@ -92,8 +92,8 @@ func (r *request) warnOfUncountedVote() {
 		advice = "first review the current candidate: " + r.kubectlDescribe()
 	}
 	for _, vote := range r.old.Status.Votes {
-		if vote.Slot == slot && !vote.Counted {
-			r.warn("This request changes nothing, and your vote does not count: %s. To vote again, %s", vote.Why, advice)
+		if vote.Key == slot && !vote.Counted {
+			r.warn("This request changes nothing, and your vote does not count: %s. To vote again, %s", vote.Message, advice)
 		}
 	}
 }
@@ -117,8 +117,8 @@ func (w *Webhook) checkEligible(ctx context.Context, r *request, policies []appr
 		mayReject, why := approval.MayReject(policies, subject, vote.User, vote.Groups, vote.Permitted...)
 		_, hasVoted := r.oldAnnotation(v1alpha2.VotePrefix + vote.Slot)
 		if !mayReject && !hasVoted {
-			refused := withExplanation("You cannot reject Release "+r.new.Name, why)
-			return deny("Ineligible", "%s\nDetails: %s", refused, r.kubectlDescribe())
+			denied := withExplanation("You cannot reject Release "+r.new.Name, why)
+			return deny("Ineligible", "%s\nDetails: %s", denied, r.kubectlDescribe())
 		}
 	} else if ok, why := approval.Eligibility(policies, subject, vote.User, vote.Groups, vote.Permitted...); !ok {
 		if err := w.denyWildcardRole(ctx, r, policies, subject, vote); err != nil {
@@ -174,17 +174,17 @@ func withDoubt(why approval.Explanation, doubt string) approval.Explanation {
 
 // denyApproval says why the user cannot approve, and which approvals are missing.
 func (r *request) denyApproval(why approval.Explanation, doubt string, verdict approval.Verdict, subject approval.Subject) error {
-	refused := withExplanation("You cannot approve Release "+r.new.Name, withDoubt(why, doubt))
+	denied := withExplanation("You cannot approve Release "+r.new.Name, withDoubt(why, doubt))
 	if doubt != "" {
-		return deny("AuthorsUnknown", "%s", refused)
+		return deny("AuthorsUnknown", "%s", denied)
 	}
 	if slices.Contains(subject.Authors, r.user) && verdict.Outcome != approval.Blocked {
-		refused = r.explainAuthorship("approve it")
+		denied = r.explainAuthorship("approve it")
 	}
 	if needs := verdict.Needs(); len(needs) > 0 {
-		refused += "\nStill needed:" + bulletList(needs)
+		denied += "\nStill needed:" + bulletList(needs)
 	}
-	return deny("Ineligible", "%s\nDetails: %s", refused, r.kubectlDescribe())
+	return deny("Ineligible", "%s\nDetails: %s", denied, r.kubectlDescribe())
 }
 
 // explainAuthorship says what an author cannot do.

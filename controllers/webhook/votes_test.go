@@ -31,17 +31,17 @@ func TestCastVotes(t *testing.T) {
 			warns: "it does not block the candidate, because the user has no veto", check: counts("bob=" + qa + " reject")},
 		"Expired": {reason: "somebody who repeats an expired vote learns that nothing changed", change: func(*v1alpha2.Release) {},
 			was: stored(t, voted(t, "bob", qa, candidate), func(rel *v1alpha2.Release) {
-				rel.Status.Votes = []v1alpha2.VoteStatus{{Slot: "bob", Why: "it has expired"}}
+				rel.Status.Votes = []v1alpha2.VoteStatus{{Key: "bob", Message: "it has expired"}}
 			}),
 			warns: "your vote does not count: it has expired. To vote again, first withdraw the vote: kubectl annotate release shop -n shop --overwrite approvals.countersign.dev/bob-"},
 		"Outdated": {reason: "sec/240: somebody who repeats a vote on an earlier revision learns how to vote on the current one", change: func(*v1alpha2.Release) {},
 			was: stored(t, voted(t, "bob", qa, another), func(rel *v1alpha2.Release) {
-				rel.Status.Votes = []v1alpha2.VoteStatus{{Slot: "bob", Why: "it is for another revision"}}
+				rel.Status.Votes = []v1alpha2.VoteStatus{{Key: "bob", Message: "it is for another revision"}}
 			}),
 			warns: "To vote again, first review the current candidate: " + diff},
 		"Upgrade": {reason: "an earlier approver who upgrades the chart does not vote", manager: "helm", change: func(*v1alpha2.Release) {},
 			was: stored(t, voted(t, "bob", qa, another), func(rel *v1alpha2.Release) {
-				rel.Status.Votes = []v1alpha2.VoteStatus{{Slot: "bob", Why: "it is for another revision"}}
+				rel.Status.Votes = []v1alpha2.VoteStatus{{Key: "bob", Message: "it is for another revision"}}
 			})},
 		"AfterWithdrawal": {reason: "voters can vote again after a withdrawal", was: stored(t, voted(t, "bob", qa, "withdrawn")), change: set(vote+"bob", candidate),
 			check: counts("bob=" + qa + " approve")},

@@ -92,7 +92,7 @@ func (w *DeploymentWebhook) warnOfSource(
 	before := resolveWith(stored)
 	after := resolveWith(sent)
 	warnings := templateWarnings(rel, rel, before, after, policies)
-	warnings = append(warnings, ambiguousStepWarnings(rel, sent)...)
+	warnings = append(warnings, ambiguousJobWarnings(rel, sent)...)
 	warnings = append(warnings, returningClaimWarnings(rel, sent)...)
 
 	ref := v1alpha2.ConfigRef{Kind: cmp.Or(v1alpha2.ConfigKind(req.Kind.Kind), v1alpha2.Deployment), Name: req.Name}
@@ -129,7 +129,7 @@ func podSecurityWarnings(rel *v1alpha2.Release, spec resolved.Spec, policies []a
 	if startsAfterApproval || len(blueGreen) == 0 {
 		return nil
 	}
-	// Steps and in-place workloads always start after the approval.
+	// Pre-promotion Jobs and in-place workloads always start after the approval.
 	startsEarly := resolved.Spec{Workloads: blueGreen, Checks: spec.Checks}
 	for _, problem := range speccheck.InsecurePods(startsEarly, "baseline") {
 		warnings = append(warnings, fmt.Sprintf(

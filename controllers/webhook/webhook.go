@@ -245,7 +245,7 @@ func (w *Webhook) stepsFor(ctx context.Context, r *request) ([]reviewStep, error
 		w.checkWorkloads,
 		w.checkReplacement,
 		w.checkStrategy,
-		w.checkStepContainers,
+		w.checkJobContainers,
 		w.checkHooks,
 
 		deferOwnReplicas,
@@ -306,8 +306,8 @@ func deny(reason, format string, args ...any) error {
 // responseForError responds to a failed request, and returns the reason for the log and the metrics. A denial has a reason of its
 // own, so code and reason apply only to other errors.
 func responseForError(err error, code int32, reason string) (admission.Response, string) {
-	if refused, ok := errors.AsType[*denial](err); ok {
-		return admission.Denied(refused.message), refused.reason
+	if denied, ok := errors.AsType[*denial](err); ok {
+		return admission.Denied(denied.message), denied.reason
 	}
 	return admission.Errored(code, err), reason
 }

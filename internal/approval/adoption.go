@@ -30,7 +30,7 @@ func AdoptionUntil(policy *v1alpha2.ApprovalPolicy, namespace string) time.Time 
 //guard:i6
 func EndOfGracePeriod(policies []Policy) (deadline time.Time) {
 	for _, policy := range policies {
-		if !policy.RefuseUnknownAuthor {
+		if !policy.DenyUnknownAuthor {
 			continue
 		}
 		if policy.AdoptionUntil.IsZero() {
@@ -66,5 +66,5 @@ func (s Subject) isExcusedBy(policy Policy) bool {
 	others := s
 	others.UnknownAuthors = s.UnknownAuthors.Without(v1alpha2.CauseChanged, v1alpha2.CauseAdoptedChanged)
 	isOlderThanPolicy := len(others.UnknownAuthors) < len(s.UnknownAuthors)
-	return isOlderThanPolicy && DescribeRefusableAuthor(others) == ""
+	return isOlderThanPolicy && DescribeDeniableAuthor(others) == ""
 }

@@ -15,17 +15,17 @@ import (
 
 func TestAnAdoptionNeedsAllPoliciesThatRefuse(t *testing.T) {
 	early := time.Date(2027, 1, 1, 0, 0, 0, 0, time.UTC)
-	policies := []Policy{{}, {RefuseUnknownAuthor: true, AdoptionUntil: early.Add(time.Hour)}, {RefuseUnknownAuthor: true, AdoptionUntil: early}}
+	policies := []Policy{{}, {DenyUnknownAuthor: true, AdoptionUntil: early.Add(time.Hour)}, {DenyUnknownAuthor: true, AdoptionUntil: early}}
 	if got := EndOfGracePeriod(policies); !got.Equal(early) {
 		t.Errorf("the adoption ends at %s, want %s", got, early)
 	}
-	if got := EndOfGracePeriod(append(policies, Policy{RefuseUnknownAuthor: true})); !got.IsZero() {
+	if got := EndOfGracePeriod(append(policies, Policy{DenyUnknownAuthor: true})); !got.IsZero() {
 		t.Errorf("a policy has no entry, but the adoption ends at %s", got)
 	}
 }
 
 func TestAnAdoptionExcusesOnlyOldChanges(t *testing.T) {
-	policy := Policy{RefuseUnknownAuthor: true, AdoptionUntil: time.Now()}
+	policy := Policy{DenyUnknownAuthor: true, AdoptionUntil: time.Now()}
 	for name, c := range map[string]struct {
 		change func(*Subject)
 		want   bool

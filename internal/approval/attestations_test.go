@@ -37,7 +37,7 @@ func writtenBy(p v1alpha2.Provenance, accounts ...string) approval.Subject {
 func TestAttestationsDecideWhoCounts(t *testing.T) {
 	var fine v1alpha2.Provenance
 	missing, uncut := v1alpha2.Provenance{Problem: "none"}, v1alpha2.Provenance{Uncut: true}
-	refuses := func(p *approval.Policy) { p.RefuseUnknownAuthor = true }
+	refuses := func(p *approval.Policy) { p.DenyUnknownAuthor = true }
 	for name, c := range map[string]struct {
 		policies []approval.Policy
 		subject  approval.Subject

@@ -37,34 +37,34 @@ func ManifestsAttested(all []v1alpha2.Provenance) bool {
 	return slices.ContainsFunc(all, func(p v1alpha2.Provenance) bool { return p.Subject == v1alpha2.ManifestsSubject && p.Commit != "" })
 }
 
-// explainRefusal returns the message for a policy that denies an unknown author. An attestation of the manifests
+// explainDenial returns the message for a policy that denies an unknown author. An attestation of the manifests
 // could name that author, so the message also says why there is no such attestation.
-func (s Subject) explainRefusal(refusal Explanation) string {
+func (s Subject) explainDenial(denial Explanation) string {
 	var cause v1alpha2.UnknownAuthorCause // The advice is for the cause that the message names.
 	if len(s.UnknownAuthors) > 0 {
 		cause = s.UnknownAuthors[0].Cause
 	}
 	for _, p := range s.Provenance {
 		if p.Subject == v1alpha2.ManifestsSubject && p.Commit == "" {
-			return ShortSubject(p.Subject) + ": " + p.Problem + ". Until then, " + refusal.Reason
+			return ShortSubject(p.Subject) + ": " + p.Problem + ". Until then, " + denial.Reason
 		}
-		if p.Subject == v1alpha2.ManifestsSubject && p.Uncut && cause == v1alpha2.CauseProgram {
-			refusal.Advice = "the attestation lacks the commit of the active revision, so revert with a new commit in Git"
+		if p.Subject == v1alpha2.ManifestsSubject && p.Uncut && cause == v1alpha2.CauseAutomation {
+			denial.Advice = "the attestation lacks the commit of the active revision, so revert with a new commit in Git"
 		}
 	}
 	if !s.IsFirst && cause == v1alpha2.CauseChanged {
-		refusal.Advice = "a person has to apply the active revision and then the change, or to create that object again, " +
+		denial.Advice = "a person has to apply the active revision and then the change, or to create that object again, " +
 			"or the policy has to allow an extra approval instead"
 	}
 	workloadKinds := []v1alpha2.ConfigKind{v1alpha2.Deployment, v1alpha2.CronJobKind}
 	if cause == v1alpha2.CauseMissing && slices.Contains(workloadKinds, s.UnknownAuthors[0].Kind) {
-		refusal.Advice = "remove the workload and its Services from the Release. To turn it off with a chart value, " +
+		denial.Advice = "remove the workload and its Services from the Release. To turn it off with a chart value, " +
 			"ask the platform team to bind the ClusterRole countersign-deletion-recorder"
 	}
 	if s.IsFirst && !s.OnlyAdopts && cause == v1alpha2.CauseChanged {
-		refusal.Advice += ". To adopt a running application as it is, ask the platform team for an entry in spec.adoptions of the policy"
+		denial.Advice += ". To adopt a running application as it is, ask the platform team for an entry in spec.adoptions of the policy"
 	}
-	return refusal.String()
+	return denial.String()
 }
 
 // requireExtraApproval handles changes by an unknown author. Any approver could be that author, so each
@@ -97,12 +97,12 @@ func (e *electorate) requireExtraApproval(reviews *v1alpha2.CodeReviews) {
 	}
 }
 
-// ChangedByProgram returns an unknown author if only the cluster's rule shows that an author is automation.
+// ChangedByAutomation returns an unknown author if only the cluster's rule shows that an author is automation.
 // Approvers cannot read that rule, so the status has to say it.
-func ChangedByProgram(rule identity.Rule, authors []string) *v1alpha2.UnknownAuthor {
+func ChangedByAutomation(rule identity.Rule, authors []string) *v1alpha2.UnknownAuthor {
 	for _, author := range authors {
 		if !rule.IsPerson(author) && (identity.Rule{}).IsPerson(author) {
-			return &v1alpha2.UnknownAuthor{Cause: v1alpha2.CauseProgram, Name: author}
+			return &v1alpha2.UnknownAuthor{Cause: v1alpha2.CauseAutomation, Name: author}
 		}
 	}
 	return nil
@@ -112,15 +112,15 @@ func ChangedByProgram(rule identity.Rule, authors []string) *v1alpha2.UnknownAut
 //
 //guard:i6
 func DescribeUnknownAuthor(s Subject) string {
-	return cmp.Or(DescribeRefusableAuthor(s), s.describeUnknownAuthor(), s.describeUncutAttestation())
+	return cmp.Or(DescribeDeniableAuthor(s), s.describeUnknownAuthor(), s.describeUncutAttestation())
 }
 
-// DescribeRefusableAuthor describes an unknown author that a policy can deny. It is empty if there is none. No policy denies an
+// DescribeDeniableAuthor describes an unknown author that a policy can deny. It is empty if there is none. No policy denies an
 // attestation that only lacks the commit of the active revision. Nor does it deny a change that a person has applied again, or the
 // earlier removal of a Service, because that change could then never be released.
 //
 //guard:i6
-func DescribeRefusableAuthor(s Subject) string {
+func DescribeDeniableAuthor(s Subject) string {
 	s.UnknownAuthors = s.UnknownAuthors.Without(v1alpha2.CauseReturned, v1alpha2.CauseUnlisted)
 	return cmp.Or(s.describeUnknownAuthor(), s.describeUnknownContributor())
 }

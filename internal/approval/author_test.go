@@ -26,7 +26,7 @@ func TestUnknownAuthors(t *testing.T) {
 	qa := policy("a", group("qa", 1, "qa"))
 	ops := policy("b", group("ops", 1, "ops"))
 	again := policy("c", group("qa", 1, "qa"))
-	refusing := with(policy("d", group("qa", 1, "qa")), func(p *approval.Policy) { p.RefuseUnknownAuthor = true })
+	refusing := with(policy("d", group("qa", 1, "qa")), func(p *approval.Policy) { p.DenyUnknownAuthor = true })
 	people := []approval.Vote{yes("alice", "qa"), yes("quinn", "qa"), yes("olga", "ops"), yes("oscar", "ops")}
 	cases(t, map[string]evaluation{
 		"sec/51 alone": {reason: "one person is not enough", policies: []approval.Policy{qa}, subject: of(), votes: people[:1],
@@ -49,7 +49,7 @@ func TestUnknownAuthors(t *testing.T) {
 			votes:   []approval.Vote{people[2], aged(11*time.Hour, yes("alice", "qa")), people[1]},
 			because: v1alpha2.ReasonAwaitingApproval, seats: []string{"b/ops=olga", "c/qa=quinn"}},
 	})
-	silent := approval.Policy{Name: "company", Windows: nightly(), RefuseUnknownAuthor: true}
+	silent := approval.Policy{Name: "company", Windows: nightly(), DenyUnknownAuthor: true}
 	cases(t, map[string]evaluation{
 		"sec/163 refused by a policy without rules": {reason: "each policy can refuse unknown authors", policies: []approval.Policy{qa, silent}, subject: of(), votes: people,
 			outcome: approval.Blocked, because: v1alpha2.ReasonAuthorsUnknown, message: "policy company denies unknown authors"},
@@ -96,7 +96,7 @@ func TestDefaultsOfAPolicyWithoutRules(t *testing.T) {
 }
 
 func TestUnknownAuthorsByDefault(t *testing.T) {
-	if approval.FromSpec("p", v1alpha2.ApprovalPolicySpec{}).RefuseUnknownAuthor {
+	if approval.FromSpec("p", v1alpha2.ApprovalPolicySpec{}).DenyUnknownAuthor {
 		t.Error("a policy without unknownAuthorPolicy denies unknown authors")
 	}
 }
@@ -136,7 +136,7 @@ func TestOnlyNamedUsersArePeople(t *testing.T) {
 	if got := approval.Unsatisfiable([]approval.Policy{p, policy("leads", users("leads", 1, "ci"))}, by("dev")); len(got) != 1 || !strings.Contains(got[0], "leads") {
 		t.Errorf("nobody can satisfy %q, want only the rule that names the pipeline", got)
 	}
-	if got := approval.ChangedByProgram(rule, []string{"dev", "system:certificate", "ci"}); got == nil || got.Cause != v1alpha2.CauseProgram || got.Name != "ci" {
+	if got := approval.ChangedByAutomation(rule, []string{"dev", "system:certificate", "ci"}); got == nil || got.Cause != v1alpha2.CauseAutomation || got.Name != "ci" {
 		t.Errorf("the status says %q", got)
 	}
 }

@@ -265,7 +265,7 @@ func SelectBreakGlass(policies []Policy, subject Subject, requests []BreakGlassR
 //guard:i6
 func WhyTwoPeople(policies []Policy, subject Subject, user string) string {
 	e := newElectorate(policies, subject)
-	return cmp.Or(DescribeRefusableAuthor(subject), subject.describeUnattestedImage(), e.whyCouldBeUnlistedAuthor(user).Reason)
+	return cmp.Or(DescribeDeniableAuthor(subject), subject.describeUnattestedImage(), e.whyCouldBeUnlistedAuthor(user).Reason)
 }
 
 // BreakGlassHelps reports whether break-glass can replace what is missing, which is approvals, attestations, a known author,
@@ -276,7 +276,7 @@ func (v Verdict) BreakGlassHelps() bool {
 	if len(v.Vetoes) > 0 || slices.ContainsFunc(v.Delays, Delay.bindsInEmergency) {
 		return false
 	}
-	return v.Outcome == Approved || len(v.Delays) > 0 || v.refusesOnlyVotes
+	return v.Outcome == Approved || len(v.Delays) > 0 || v.deniesOnlyVotes
 }
 
 // bindsInEmergency is true unless break-glass replaces what is missing.

@@ -337,7 +337,7 @@ func TestAnUnknownAuthorCostsASecondPerson(t *testing.T) {
 
 // A policy can refuse an unknown author for votes, but not for break-glass. A veto and a change freeze still stop it.
 func TestBreakGlassUnderAPolicyThatRefusesUnknownAuthors(t *testing.T) {
-	refusing := with(withBreakGlass("a"), func(p *approval.Policy) { p.RefuseUnknownAuthor = true })
+	refusing := with(withBreakGlass("a"), func(p *approval.Policy) { p.DenyUnknownAuthor = true })
 	frozen := with(refusing, func(p *approval.Policy) { p.ChangeFreeze = "the audit" })
 	approves := approval.Vote{Slot: "alice", Decision: approval.Approve, Digest: candidate, User: "alice", Groups: []string{"qa"}, At: noon()}
 	vetoes := approval.Vote{Slot: "dev", Decision: approval.Reject, Digest: candidate, User: "dev", At: noon()}

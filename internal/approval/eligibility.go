@@ -24,8 +24,8 @@ func Eligibility(policies []Policy, subject Subject, user string, groups []strin
 		return false, noPolicy
 	case !subject.authorsKnown():
 		return false, noAuthors
-	case e.unknownAuthorRefusal.Reason != "":
-		return false, e.unknownAuthorRefusal
+	case e.unknownAuthorDenial.Reason != "":
+		return false, e.unknownAuthorDenial
 	}
 	if why := whyNotPerson(subject.People, user); why.Reason != "" {
 		return false, why

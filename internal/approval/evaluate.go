@@ -63,8 +63,8 @@ func Evaluate(policies []Policy, subject Subject, votes []Vote, now time.Time) V
 	}
 
 	b.classifyVotes()
-	if b.unknownAuthorRefusal.Reason != "" {
-		return b.refusedVerdict(policies)
+	if b.unknownAuthorDenial.Reason != "" {
+		return b.deniedVerdict(policies)
 	}
 	b.addReviews()
 	b.window = windowAt(policies, now)
@@ -240,22 +240,22 @@ func (b *ballot) unjudgedVerdict(outcome Outcome, reason, message string) Verdic
 	return Verdict{Outcome: outcome, Reason: reason, Votes: b.votes, Message: message}
 }
 
-// refusedVerdict returns the verdict if a policy denies an unknown author. No approval counts then. But break-glass is still
+// deniedVerdict returns the verdict if a policy denies an unknown author. No approval counts then. But break-glass is still
 // possible, so a veto and a change freeze have their effect.
 //
 //guard:i6
-func (b *ballot) refusedVerdict(policies []Policy) Verdict {
-	refusal := b.subject.explainRefusal(b.unknownAuthorRefusal)
+func (b *ballot) deniedVerdict(policies []Policy) Verdict {
+	denial := b.subject.explainDenial(b.unknownAuthorDenial)
 	vetoes := b.vetoingUsers()
 	if len(vetoes) > 0 {
 		for _, vote := range b.approvals {
-			b.votes[vote].Why = "it does not count yet: " + refusal
+			b.votes[vote].Why = "it does not count yet: " + denial
 		}
 		return Verdict{Outcome: Rejected, Reason: v1alpha2.ReasonRejected, Votes: b.votes, Vetoes: vetoes, Message: b.rejectedMessage()}
 	}
 
-	verdict := b.unjudgedVerdict(Blocked, v1alpha2.ReasonAuthorsUnknown, refusal)
-	verdict.refusesOnlyVotes = true
+	verdict := b.unjudgedVerdict(Blocked, v1alpha2.ReasonAuthorsUnknown, denial)
+	verdict.deniesOnlyVotes = true
 	if freeze := ChangeFreeze(policies); freeze.Reason != "" {
 		verdict.Message += "; also, " + freeze.String()
 		verdict.Delays = []Delay{{v1alpha2.ReasonChangeFreeze, freeze.String()}}

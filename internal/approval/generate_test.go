@@ -47,7 +47,7 @@ func somePolicy(t *rapid.T, i int) approval.Policy {
 	for range rapid.SampledFrom([]int{0, 0, 1, 2}).Draw(t, "persons") {
 		p.Persons = append(p.Persons, approval.Person{Name: rapid.SampledFrom([]string{"a", "b", ""}).Draw(t, "name"), Users: someUsers(t, 3)})
 	}
-	p.RefuseUnknownAuthor = rarely(t, "refuse")
+	p.DenyUnknownAuthor = rarely(t, "refuse")
 	if rarely(t, "change freeze") {
 		p.ChangeFreeze = "an incident"
 	}

@@ -62,5 +62,5 @@ func WhyAuthorCannotEndObservation(policies []Policy, active *v1alpha2.ActiveSta
 	for _, account := range active.CodeAuthors {
 		subject.Contributors = append(subject.Contributors, v1alpha2.Contributor{Account: account})
 	}
-	return whyAuthorIsRefused(policies, subject, user)
+	return whyAuthorIsDenied(policies, subject, user)
 }

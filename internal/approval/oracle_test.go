@@ -178,7 +178,7 @@ func (o oracle) program(author string) bool {
 // refused returns the policy that refuses the unknown author, or an empty string.
 func (o oracle) refused() string {
 	for _, p := range o.policies {
-		if p.RefuseUnknownAuthor && o.unknownAuthor() {
+		if p.DenyUnknownAuthor && o.unknownAuthor() {
 			return p.Name
 		}
 	}

@@ -147,8 +147,8 @@ type electorate struct {
 	contributors contributorIndex
 	// unknownAuthor describes a change whose author could be any approver, or is empty.
 	unknownAuthor string
-	// unknownAuthorRefusal says which policy denies an unknown author, or is empty.
-	unknownAuthorRefusal Explanation
+	// unknownAuthorDenial says which policy denies an unknown author, or is empty.
+	unknownAuthorDenial Explanation
 	// allowsPromotions is true if any policy requires approvals, or explicitly needs none.
 	allowsPromotions bool
 }
@@ -168,12 +168,12 @@ func newElectorate(policies []Policy, subject Subject) electorate {
 		unknownAuthor: DescribeUnknownAuthor(subject),
 	}
 
-	refusable := DescribeRefusableAuthor(subject)
+	deniable := DescribeDeniableAuthor(subject)
 	for _, p := range all {
 		e.allowsPromotions = e.allowsPromotions || p.allowsPromotions()
-		if p.RefuseUnknownAuthor && refusable != "" && !subject.isExcusedBy(p) {
-			e.unknownAuthorRefusal = Explanation{
-				Reason: fmt.Sprintf("%s, and policy %s denies unknown authors", refusable, p.Name),
+		if p.DenyUnknownAuthor && deniable != "" && !subject.isExcusedBy(p) {
+			e.unknownAuthorDenial = Explanation{
+				Reason: fmt.Sprintf("%s, and policy %s denies unknown authors", deniable, p.Name),
 				Advice: "a person has to apply the change, or the policy has to allow an extra approval instead",
 			}
 		}

@@ -73,7 +73,7 @@ func TestAuthors(t *testing.T) {
 		"Nameless": {reason: "an author without a name is unknown", policies: []approval.Policy{qa}, subject: by("dev", ""), votes: []approval.Vote{yes("bob")}, outcome: approval.Blocked, because: v1alpha2.ReasonAuthorsUnknown},
 		"UnknownAuthor": {reason: "a ConfigMap with an unknown author makes one more approval necessary", policies: []approval.Policy{qa}, subject: approval.Subject{Digest: candidate, Authors: []string{"dev"}, AuthorsKnown: true, UnknownAuthors: v1alpha2.UnknownAuthors{{Kind: v1alpha2.ConfigMap, Name: "settings"}}}, votes: []approval.Vote{yes("bob")},
 			outcome: approval.Pending, because: v1alpha2.ReasonAwaitingApproval, message: "a change has an unknown author, so policy", seats: []string{"prod/qa=bob"}},
-		"UnknownAuthorRefused": {reason: "a policy can refuse ConfigMaps with an unknown author", policies: []approval.Policy{with(qa, func(p *approval.Policy) { p.RefuseUnknownAuthor = true })}, subject: approval.Subject{Digest: candidate, Authors: []string{"dev"}, AuthorsKnown: true, UnknownAuthors: v1alpha2.UnknownAuthors{{Kind: v1alpha2.ConfigMap, Name: "settings"}}}, votes: []approval.Vote{yes("bob")},
+		"UnknownAuthorRefused": {reason: "a policy can refuse ConfigMaps with an unknown author", policies: []approval.Policy{with(qa, func(p *approval.Policy) { p.DenyUnknownAuthor = true })}, subject: approval.Subject{Digest: candidate, Authors: []string{"dev"}, AuthorsKnown: true, UnknownAuthors: v1alpha2.UnknownAuthors{{Kind: v1alpha2.ConfigMap, Name: "settings"}}}, votes: []approval.Vote{yes("bob")},
 			outcome: approval.Blocked, because: v1alpha2.ReasonAuthorsUnknown, message: "it is unknown who changed ConfigMap settings, and policy"},
 	})
 }

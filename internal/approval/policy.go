@@ -56,9 +56,9 @@ type Policy struct {
 	Persons []Person `json:"persons,omitempty"`
 	// BreakGlass says who can promote a candidate in an emergency. If it is nil, no user can.
 	BreakGlass *BreakGlass `json:"breakGlass,omitempty"`
-	// RefuseUnknownAuthor blocks changes by an unknown author. Otherwise they need one more
+	// DenyUnknownAuthor blocks changes by an unknown author. Otherwise they need one more
 	// approval.
-	RefuseUnknownAuthor bool `json:"refuseUnknownAuthor,omitempty"`
+	DenyUnknownAuthor bool `json:"refuseUnknownAuthor,omitempty"`
 	// AdoptionUntil is the end of the entry in spec.adoptions for the namespace. It is zero without such an entry.
 	AdoptionUntil time.Time `json:"adoptionUntil,omitzero"`
 	// RequireImageDigests requires a digest for each image.
@@ -82,8 +82,8 @@ type Policy struct {
 	Windows Windows `json:"windows,omitzero"`
 	// ChangeFreeze is the reason of a change freeze, or empty if there is none.
 	ChangeFreeze string `json:"changeFreeze,omitempty"`
-	// `Programs` lists the trusted automation.
-	Programs []v1alpha2.TrustedAutomation `json:"trustedPrograms,omitempty"`
+	// TrustedAutomation is the policy's spec.trustedAutomation.
+	TrustedAutomation []v1alpha2.TrustedAutomation `json:"trustedPrograms,omitempty"`
 	// UnmanagedWorkloads is about Pods that belong to no Release, so no switch depends on it.
 	UnmanagedWorkloads v1alpha2.UnmanagedWorkloads `json:"-"`
 }
@@ -118,11 +118,11 @@ func FromSpec(name string, spec v1alpha2.ApprovalPolicySpec) Policy {
 		WithoutApproval: spec.Promotion == v1alpha2.WithoutApproval,
 		ValidFor:        spec.ValidFor.Duration,
 		// An unknown value counts as the strictest one.
-		RefuseUnknownAuthor: spec.UnknownAuthorPolicy != "" && spec.UnknownAuthorPolicy != v1alpha2.RequireExtraApproval,
+		DenyUnknownAuthor:   spec.UnknownAuthorPolicy != "" && spec.UnknownAuthorPolicy != v1alpha2.RequireExtraApproval,
 		RequireImageDigests: spec.Requirements.ImageDigests,
 		PodSecurity:         podSecurityOf(spec.Requirements.PodSecurity),
 		Windows:             windowsOf(spec.Windows),
-		Programs:            spec.TrustedAutomation,
+		TrustedAutomation:   spec.TrustedAutomation,
 		UnmanagedWorkloads:  spec.UnmanagedWorkloads,
 		ConfigMapDiffBytes:  spec.Audit.ConfigMapDiffBytes,
 
@@ -181,9 +181,9 @@ func normalizePolicy(p Policy) Policy {
 	p.Preconditions = sortedSet(p.Preconditions)
 	p.UnmanagedWorkloads = *p.UnmanagedWorkloads.DeepCopy()
 	p.Attestations = normalizeAttestations(p.Attestations)
-	p.Programs = slices.Clone(p.Programs)
-	for i := range p.Programs {
-		p.Programs[i].May = slices.Clone(p.Programs[i].May)
+	p.TrustedAutomation = slices.Clone(p.TrustedAutomation)
+	for i := range p.TrustedAutomation {
+		p.TrustedAutomation[i].May = slices.Clone(p.TrustedAutomation[i].May)
 	}
 	if p.BreakGlass != nil {
 		p.BreakGlass = &BreakGlass{Groups: sortedSet(p.BreakGlass.Groups), ReviewWithin: p.BreakGlass.ReviewWithin}

@@ -231,7 +231,7 @@ func totality(t *rapid.T) {
 		return approval.Policy{
 			Name: text.Draw(t, "name"), Rules: rapid.SliceOfN(rule, 0, 3).Draw(t, "rules"),
 			ValidFor: time.Duration(rapid.Int64().Draw(t, "validFor")),
-			Windows:  windows.Draw(t, "windows"), ChangeFreeze: text.Draw(t, "change freeze"), RefuseUnknownAuthor: rapid.Bool().Draw(t, "refuse"),
+			Windows:  windows.Draw(t, "windows"), ChangeFreeze: text.Draw(t, "change freeze"), DenyUnknownAuthor: rapid.Bool().Draw(t, "refuse"),
 			Persons: rapid.SliceOfN(person, 0, 3).Draw(t, "persons"),
 		}
 	})

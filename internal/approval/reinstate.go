@@ -12,9 +12,10 @@ import (
 
 const whoCanReinstate = "ask an approver or the person on call, who must not be an author"
 
-// WhyNotReinstatable says why a person cannot undo a rollback. It is empty if they can. The last two arguments are as in Eligibility.
+// WhyNotReinstatable says why a person cannot reinstate a rolled-back revision. It is empty if they can. The last two arguments are
+// as in Eligibility.
 //
-// An undo needs no votes. So it takes a person who may approve the revision or break glass for it, and who is no known author.
+// A reinstatement needs no votes. So it takes a person who may approve the revision or break glass for it, and who is no known author.
 //
 //guard:i6
 func WhyNotReinstatable(policies []Policy, status *v1alpha2.ReleaseStatus, user string, groups []string, permitted ...string) Explanation {
@@ -38,8 +39,8 @@ func whyNeitherApproverNorOnCall(policies []Policy, user string, groups, permitt
 // WhyAuthorCannotReinstate is the part of WhyNotReinstatable that needs no groups, so that the operator can evaluate it again.
 // The candidate can be nil.
 //
-// If the policies promote without approval, authors may undo each rollback. If no policy allows promotions, they may undo only an
-// automatic rollback of a revision that others have approved.
+// If the policies promote without approval, authors may reinstate after each rollback. If no policy allows promotions, they may
+// reverse only an automatic rollback of a revision that others have approved.
 //
 //guard:i6
 func WhyAuthorCannotReinstate(policies []Policy, back *v1alpha2.RolledBackStatus, c *v1alpha2.CandidateStatus, user string) Explanation {
@@ -52,11 +53,11 @@ func WhyAuthorCannotReinstate(policies []Policy, back *v1alpha2.RolledBackStatus
 	if c != nil {
 		subject.Contributors = c.Contributors
 	}
-	return whyAuthorIsRefused(policies, subject, user)
+	return whyAuthorIsDenied(policies, subject, user)
 }
 
 //guard:i6
-func whyAuthorIsRefused(policies []Policy, subject Subject, user string) Explanation {
+func whyAuthorIsDenied(policies []Policy, subject Subject, user string) Explanation {
 	e := newElectorate(policies, subject)
 	account, isAuthor := e.findAuthorAccount(user)
 	if !isAuthor {

@@ -226,7 +226,7 @@ func (e electorate) reviewersOf(c *v1alpha2.Change, teams map[string][]string) m
 		}
 		seen[id] = true
 		for _, group := range e.seatGroups {
-			if group.rule.acceptsReviewer(id, teams) && !e.refusesAsUnlisted(group.rule, reviewer) {
+			if group.rule.acceptsReviewer(id, teams) && !e.deniesAsUnlisted(group.rule, reviewer) {
 				rulesByReviewer[reviewer] = append(rulesByReviewer[reviewer], e.ruleLabel(group))
 			}
 		}
@@ -249,10 +249,10 @@ func (r Rule) acceptsReviewer(id string, teams map[string][]string) bool {
 	return slices.ContainsFunc(r.CodeReviews.Accounts, isReviewer) || slices.ContainsFunc(r.CodeReviews.Teams, includesReviewer)
 }
 
-// refusesAsUnlisted reports whether a rule with codeReviews accepts only the reviewers in spec.people, and no policy lists this one.
+// deniesAsUnlisted reports whether a rule with codeReviews accepts only the reviewers in spec.people, and no policy lists this one.
 //
 //guard:i6
-func (e electorate) refusesAsUnlisted(r Rule, reviewer string) bool {
+func (e electorate) deniesAsUnlisted(r Rule, reviewer string) bool {
 	_, id := attestation.SplitAccount(reviewer)
 	return !r.CodeReviews.AllowUnlistedReviewers && e.persons.idByAccount[id] == ""
 }
@@ -277,7 +277,7 @@ func (e electorate) explainMissingReviews(c *v1alpha2.Change, group seatGroup, c
 	for _, reviewer := range c.Reviewers {
 		if e.wroteChange(c, reviewer) {
 			why = "its reviewer " + reviewer + " is one of its authors"
-		} else if e.refusesAsUnlisted(group.rule, reviewer) {
+		} else if e.deniesAsUnlisted(group.rule, reviewer) {
 			why = cmp.Or(why, "no policy lists its reviewer "+reviewer+" in spec.people; "+
 				"if that is a person, ask the platform team to add them")
 		} else if !slices.Contains(counted.Reviewers[reviewer], rule) {

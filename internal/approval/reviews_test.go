@@ -130,7 +130,7 @@ func TestCodeReviewsMeetARule(t *testing.T) {
 
 func TestAnUnlistedAuthorCostsNothingInOtherPolicies(t *testing.T) {
 	policies := []approval.Policy{policy("reviews", reviewedBy(group("peer", 1, "dev"))), policy("votes", group("qa", 1, "qa"))}
-	policies[0].RefuseUnknownAuthor = true
+	policies[0].DenyUnknownAuthor = true
 	s := byDev()
 	s.CodeReviews = &v1alpha2.CodeReviews{UnlistedAuthor: "github:ai-coder#8"}
 	var missing []string

@@ -179,8 +179,8 @@ type Verdict struct {
 	// Message says what has to happen next, in one sentence without a full stop. It changes only
 	// when the verdict changes.
 	Message string
-	// refusesOnlyVotes is true if a policy denies an unknown author. That does not stop break-glass.
-	refusesOnlyVotes bool
+	// deniesOnlyVotes is true if a policy denies an unknown author. That does not stop break-glass.
+	deniesOnlyVotes bool
 }
 
 // Delay is one thing that a candidate still needs under the policies.

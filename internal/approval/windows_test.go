@@ -336,7 +336,7 @@ func TestWindowsFromSpec(t *testing.T) {
 		TimeZone: "Europe/Berlin", Allow: []v1alpha2.Window{{Schedule: "0 9 * * *", Duration: metav1.Duration{Duration: time.Hour}}},
 		Exclude: []v1alpha2.Exclusion{{Schedule: "0 10 * * *", Duration: &metav1.Duration{Duration: time.Minute}}, {From: &from, To: &to}},
 	}})
-	if got.ChangeFreeze != "an incident" || !got.RefuseUnknownAuthor {
+	if got.ChangeFreeze != "an incident" || !got.DenyUnknownAuthor {
 		t.Errorf("got %+v", got)
 	}
 	w := got.Windows

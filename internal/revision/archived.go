@@ -57,7 +57,7 @@ func (r *Revision) convertArchivedWorkloads() (name string) {
 // archivedFormat has the fields of the old format that Revision no longer decodes.
 type archivedFormat struct {
 	Spec struct {
-		Steps  []archivedStep `json:"steps"`
+		Steps  []archivedJob `json:"steps"`
 		Checks *struct {
 			PrePromotion  []archivedCheck `json:"beforeSwitch"`
 			PostPromotion []archivedCheck `json:"afterSwitch"`
@@ -69,7 +69,7 @@ type archivedFormat struct {
 	Adopted *archivedFormat `json:"adopted"`
 }
 
-type archivedStep struct {
+type archivedJob struct {
 	v1alpha2.PrePromotionJob
 	archivedTarget
 }
@@ -86,10 +86,10 @@ type archivedTarget struct {
 }
 
 func (old *archivedFormat) convertSpec(into *Settings) {
-	for _, step := range old.Spec.Steps {
-		step.JobRef = step.WorkloadRef
-		step.Workload = step.Worker
-		into.PrePromotionJobs = append(into.PrePromotionJobs, step.PrePromotionJob)
+	for _, job := range old.Spec.Steps {
+		job.JobRef = job.WorkloadRef
+		job.Workload = job.Worker
+		into.PrePromotionJobs = append(into.PrePromotionJobs, job.PrePromotionJob)
 	}
 	if checks := old.Spec.Checks; checks != nil {
 		into.Checks = &v1alpha2.Checks{PrePromotion: convertChecks(checks.PrePromotion), PostPromotion: convertChecks(checks.PostPromotion)}

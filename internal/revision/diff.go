@@ -14,7 +14,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha2"
 	"github.com/countersign/countersign/internal/revision/configcopy"
-	"github.com/countersign/countersign/internal/revision/stepjob"
+	"github.com/countersign/countersign/internal/revision/prepromotion"
 	"github.com/countersign/countersign/internal/text/jsondiff"
 )
 
@@ -47,7 +47,7 @@ const (
 	SectionDeployment   SectionKind = "Deployment"
 	SectionCronJob      SectionKind = "CronJob"
 	SectionImageDigests SectionKind = "Image digests"
-	SectionStep         SectionKind = "Job"
+	SectionJob          SectionKind = "Job"
 	SectionService      SectionKind = "Service"
 	SectionChecks       SectionKind = "Checks"
 	SectionConfigMap    SectionKind = "ConfigMap"
@@ -227,8 +227,8 @@ func (r *Revision) splitIntoSections(data ConfigMaps) (ids []sectionID, fieldsBy
 	if len(r.Images) > 0 {
 		addSection(SectionImageDigests, "", r.digestsByTag())
 	}
-	for _, step := range r.Steps() {
-		addSection(SectionStep, step.Name, r.stepFields(&step))
+	for _, job := range r.PrePromotionJobs() {
+		addSection(SectionJob, job.Name, r.jobFields(&job))
 	}
 	for _, service := range r.Services {
 		addSection(SectionService, service.Name, fieldsExcept(service, "name", "portsHash"))
@@ -267,15 +267,15 @@ func (r *Revision) workloadFields(workload *v1alpha2.Workload) map[string]any {
 	return fields
 }
 
-// stepFields returns the fields of a step. A command has no template of its own, so it shows the container in which it runs.
-func (r *Revision) stepFields(step *v1alpha2.PrePromotionJob) map[string]any {
-	fields := inlineField(fieldsExcept(step, "name"), "job")
-	workload := stepjob.Workload(r.ResolvedSpec(), step)
+// jobFields returns the fields of a pre-promotion Job. A command has no template of its own, so it shows the container in which it runs.
+func (r *Revision) jobFields(job *v1alpha2.PrePromotionJob) map[string]any {
+	fields := inlineField(fieldsExcept(job, "name"), "job")
+	workload := prepromotion.Workload(r.ResolvedSpec(), job)
 	if workload == nil {
 		return fields
 	}
 	template := r.AsWritten(&workload.Workload).Template
-	if i := stepjob.Container(&template, step); i >= 0 {
+	if i := prepromotion.Container(&template, job); i >= 0 {
 		container := map[string]any{"name": template.Spec.Containers[i].Name, "image": template.Spec.Containers[i].Image}
 		fields["template"] = map[string]any{"spec": map[string]any{"containers": []any{container}}}
 	}
@@ -312,23 +312,23 @@ func (r *Revision) remainingFields() map[string]any {
 	fields = inlineField(fields, "spec")
 	fields["checks"] = nil
 
-	// Each step has its own section, but the order of the steps matters too.
-	var stepNames []string
+	// Each pre-promotion Job has its own section, but the order of the Jobs matters too.
+	var jobNames []string
 	unusedHooks := maps.Clone(r.Hooks)
-	for _, step := range r.Steps() {
-		stepNames = append(stepNames, step.Name)
+	for _, job := range r.PrePromotionJobs() {
+		jobNames = append(jobNames, job.Name)
 	}
 	for _, use := range (*v1alpha2.ReleaseSpec)(&r.Spec).HookUses() {
 		delete(unusedHooks, use.JobRef.Name)
 	}
-	fields["prePromotionJobs"] = stepNames
+	fields["prePromotionJobs"] = jobNames
 	if len(unusedHooks) > 0 {
 		fields["hooks"] = unusedHooks
 	}
-	isWithoutHook := func(step v1alpha2.PrePromotionJob) bool { return !slices.Contains(stepNames, step.Name) }
-	for _, step := range r.Spec.PrePromotionJobs {
-		if isWithoutHook(step) {
-			fields["Job "+step.Name+", whose hook has not been applied"] = step
+	isWithoutHook := func(job v1alpha2.PrePromotionJob) bool { return !slices.Contains(jobNames, job.Name) }
+	for _, job := range r.Spec.PrePromotionJobs {
+		if isWithoutHook(job) {
+			fields["Job "+job.Name+", whose hook has not been applied"] = job
 		}
 	}
 

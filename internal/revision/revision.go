@@ -205,8 +205,10 @@ func (r *Revision) Version() string {
 	return imageref.Parse(r.Workloads[0].Pod().Spec.Containers[0].Image).Tag
 }
 
-// Steps returns the pre-promotion Jobs that run, with the content of their hooks.
-func (r *Revision) Steps() []v1alpha2.PrePromotionJob { return r.ResolvedSpec().Steps() }
+// PrePromotionJobs returns the pre-promotion Jobs that run, with the content of their hooks.
+func (r *Revision) PrePromotionJobs() []v1alpha2.PrePromotionJob {
+	return r.ResolvedSpec().PrePromotionJobs()
+}
 
 // InPlace returns the workloads that the operator updates after the promotion.
 func (r *Revision) InPlace() []v1alpha2.Workload {

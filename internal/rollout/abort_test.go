@@ -114,7 +114,7 @@ func TestAbort(t *testing.T) {
 			if h := w.rel.Status.History; h[0].Reason != v1alpha2.SwitchRollback || h[1].Reason != v1alpha2.SwitchPromote || h[1].Epoch != 2 {
 				t.Errorf("the history lacks the promotion, whose revision had traffic: %+v", h)
 			}
-			if h := w.rel.Status.History[0]; h.AskedBy != "olga" {
+			if h := w.rel.Status.History[0]; h.RequestedBy != "olga" {
 				t.Errorf("on record is %+v, want olga", h)
 			}
 		},

@@ -298,7 +298,7 @@ func TestTakeOver(t *testing.T) {
 			w.ask(v1alpha2.RollbackAnnotation, w.rel.Status.Active.Digest, "olga")
 			w.run()
 			w.wantsTraffic(green)
-			if h := w.rel.Status.History[0]; h.Color != green || h.AskedBy != "olga" {
+			if h := w.rel.Status.History[0]; h.Color != green || h.RequestedBy != "olga" {
 				t.Errorf("the history says %+v", h)
 			}
 		},

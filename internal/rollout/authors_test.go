@@ -129,7 +129,7 @@ func TestAChangeReturnsWithItsAuthors(t *testing.T) {
 		},
 		"an unknown author costs one more person, but no policy refuses the change forever": func(t *testing.T) {
 			w := withdrawn(t, "system:serviceaccount:ci:deploy", "--limit=9")
-			w.policies[0].RefuseUnknownAuthor = true
+			w.policies[0].DenyUnknownAuthor = true
 			w.editAs("dev", container("v2", "--limit=9"))
 			w.approve("bob")
 			w.run()

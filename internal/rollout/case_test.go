@@ -393,7 +393,7 @@ func (w *model) observe() world.World {
 			SelfTest:  world.SelfTest{Intact: w.frozen == "" && !w.untested, Untested: w.untested, Why: w.frozen},
 		},
 		Operator: world.Operator{
-			RefusedWrite:   w.refused,
+			DeniedWrite:    w.refused,
 			WatchedSince:   w.since,
 			PostponedSince: w.postponed,
 			TemplateWrites: maps.Clone(w.written),

@@ -51,7 +51,7 @@ func decideForRollout(in *world.World) effect.Decision {
 	active = serving.CopyAdopted(active, cand.IdleColorUse())
 	cand = candidate.RunChecks(cand, active)
 
-	// 3. Count the votes, and do what they allow: run a step, start or scale up the Pods, or request the promotion.
+	// 3. Count the votes, and do what they allow: run a pre-promotion Job, start or scale up the Pods, or request the promotion.
 	votes := gate.CountVotes(in, services, active, cand)
 	permits := votes.Permits()
 	cand = candidate.Proceed(cand, permits)

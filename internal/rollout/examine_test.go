@@ -67,7 +67,7 @@ func (w *model) ignoresDerived(s world.World, d effect.Decision) {
 		{Type: v1alpha2.ConditionApproved, Status: metav1.ConditionTrue, Reason: v1alpha2.ReasonQuorumMet},
 		{Type: v1alpha2.ConditionStalled, Status: metav1.ConditionTrue, Reason: v1alpha2.ReasonDrifted},
 	}
-	st.Votes = []v1alpha2.VoteStatus{{Slot: "mallory", User: "mallory", Decision: "approve", Counted: true, Why: "it is not"}}
+	st.Votes = []v1alpha2.VoteStatus{{Key: "mallory", User: "mallory", Decision: "approve", Counted: true, Message: "it is not"}}
 	s.Release.Status = *st
 	g := rollout.Decide(s)
 	if !reflect.DeepEqual(g.Actions, d.Actions) || !reflect.DeepEqual(g.Checks, d.Checks) || !g.WakeAt.Equal(d.WakeAt) || !reflect.DeepEqual(facts(g.Status), facts(d.Status)) {
@@ -290,7 +290,7 @@ func lint(t tester, d effect.Decision) {
 		texts[fmt.Sprint("warning ", i)] = warning
 	}
 	for _, v := range d.Status.Votes {
-		texts["vote "+v.Slot] = v.Why
+		texts["vote "+v.Key] = v.Message
 	}
 	for where, text := range texts {
 		if text == "" || len(text) > 1024 || !utf8.ValidString(text) || strings.ContainsAny(text, "\n\t") || strings.HasSuffix(text, ".") || isTicking(text) {

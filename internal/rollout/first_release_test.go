@@ -168,7 +168,7 @@ func TestFirstRelease(t *testing.T) {
 			w.run()
 			w.refused = "create Deployment prod/shop-blue: spec.template.spec.containers[0].name: Duplicate value"
 			w.run()
-			w.wantsStalled(v1alpha2.ReasonWriteRefused, "Duplicate value")
+			w.wantsStalled(v1alpha2.ReasonWriteDenied, "Duplicate value")
 			w.refused, w.colors[blue].slow = "", false
 			w.run()
 			w.wants(v1alpha2.PhaseAwaitingApproval)

@@ -195,7 +195,7 @@ func TestARestartRestartsTheWorkersOnce(t *testing.T) {
 	w.parts.objects[mail].RestartRequest = restart.Request{User: "system:serviceaccount:tools:reloader", Time: w.now.UnixMicro()}
 	w.run()
 	w.wantsStarts("") // no policy trusts it yet
-	w.policies[0].Programs = []v1alpha2.TrustedAutomation{{User: "system:serviceaccount:tools:reloader", May: []v1alpha2.AutomationAction{v1alpha2.RestartPods}}}
+	w.policies[0].TrustedAutomation = []v1alpha2.TrustedAutomation{{User: "system:serviceaccount:tools:reloader", May: []v1alpha2.AutomationAction{v1alpha2.RestartPods}}}
 	w.run()
 	w.wantsStarts("mail v1")
 }

@@ -16,8 +16,8 @@ import (
 	"github.com/countersign/countersign/internal/approval"
 	"github.com/countersign/countersign/internal/revision"
 	"github.com/countersign/countersign/internal/revision/imageref"
+	"github.com/countersign/countersign/internal/revision/prepromotion"
 	"github.com/countersign/countersign/internal/revision/speccheck"
-	"github.com/countersign/countersign/internal/revision/stepjob"
 	"github.com/countersign/countersign/internal/rollout/effect"
 	"github.com/countersign/countersign/internal/rollout/world"
 	"github.com/countersign/countersign/internal/summary/findings"
@@ -52,8 +52,8 @@ func findFaults(in *world.World) effect.Output {
 		i.findSecurityFaults()
 		i.findRecreateFault()
 		i.findMissingTests()
-		i.findAmbiguousSteps()
-		i.warnOfHookSteps()
+		i.findAmbiguousJobs()
+		i.warnOfHookJobs()
 		i.warnOfLateAdoption()
 	}
 	if len(in.Spec.Absent) > 0 {
@@ -95,21 +95,21 @@ func (i *inspection) warnOfFindings() {
 	}
 }
 
-func (i *inspection) findAmbiguousSteps() {
-	for _, problem := range stepjob.Ambiguous(i.in.Spec) {
+func (i *inspection) findAmbiguousJobs() {
+	for _, problem := range prepromotion.Ambiguous(i.in.Spec) {
 		i.out.Block(v1alpha2.ReasonInvalidSpec, "%s", problem)
 	}
 }
 
-// warnOfHookSteps names the steps that do not run when their authors expect it.
-func (i *inspection) warnOfHookSteps() {
+// warnOfHookJobs names the pre-promotion Jobs that do not run when their authors expect it.
+func (i *inspection) warnOfHookJobs() {
 	for _, use := range i.in.Spec.Written.HookUses() {
 		if _, hasArrived := i.in.Spec.Hooks[use.JobRef.Name]; !hasArrived && use.JobRef.Optional {
 			i.out.Warn("The %s does not run for this candidate, because no Job %s was applied", use, use.JobRef.Name).
 				Advise("If the chart has such a Job, compare its name, and run the upgrade or the sync again")
 		}
 	}
-	for _, stored := range i.in.Hooks.OfSteps {
+	for _, stored := range i.in.Hooks.Referenced {
 		if use := i.in.Spec.Written.UseOfHook(stored.Job); stored.IsAfterUpgrade && use != nil && !use.IsCheck {
 			i.out.Warn("%s", hook.RunsEarlier(stored.Job))
 		}
@@ -128,7 +128,7 @@ func (i *inspection) warnOfHooksAhead() {
 // findRecreateFault finds what the webhook could not deny, because the Release was created before its Deployment.
 func (i *inspection) findRecreateFault() {
 	for _, source := range i.in.BlueGreenSources() {
-		if i.in.RefusesRecreate(source) {
+		if i.in.RejectsRecreate(source) {
 			i.out.WakeBy(i.in.Now.Add(sourcePoll)) // no watch reports a Deployment that the operator has not paused
 			i.out.Block(v1alpha2.ReasonInvalidSpec,
 				"Deployment %s has the strategy Recreate, but blue/green runs two versions concurrently", source.Name).

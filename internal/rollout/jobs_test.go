@@ -31,8 +31,8 @@ func withJob(w *model) {
 
 // createJob creates a suspended Job as the API server does, and reports whether to continue.
 func (w *model) createJob(a effect.CreateJob) bool {
-	if a.Step != "" && !w.last.StartsCode() {
-		w.t.Errorf("I20: nothing verifies the gate before the Job of step %s is created", a.Step)
+	if a.PrePromotionJob != "" && !w.last.StartsCode() {
+		w.t.Errorf("I20: nothing verifies the gate before the Job of step %s is created", a.PrePromotionJob)
 	}
 	if w.jobs[a.Name] != nil {
 		return false
@@ -46,11 +46,11 @@ func (w *model) createJob(a effect.CreateJob) bool {
 
 // startJob resumes a Job. The status must have its UID, and a step needs the open gate and runs alone (I20).
 func (w *model) startJob(a effect.StartJob) {
-	steps, job := w.rel.Status.PrePromotionJobs, w.jobs[a.Name]
-	if a.Step != "" && (!w.last.StartsCode() || len(steps) == 0 || steps[len(steps)-1].Job.UID != a.UID || w.runningStep() != nil) {
-		w.t.Errorf("I20: %s with the status %+v, beside %+v", spell(a), steps, w.runningStep())
+	jobs, job := w.rel.Status.PrePromotionJobs, w.jobs[a.Name]
+	if a.PrePromotionJob != "" && (!w.last.StartsCode() || len(jobs) == 0 || jobs[len(jobs)-1].Job.UID != a.UID || w.runningStep() != nil) {
+		w.t.Errorf("I20: %s with the status %+v, beside %+v", spell(a), jobs, w.runningStep())
 	}
-	if a.Step == "" && !slices.ContainsFunc(w.rel.Status.Checks, func(c v1alpha2.CheckStatus) bool { return c.Job != nil && c.Job.UID == a.UID }) {
+	if a.PrePromotionJob == "" && !slices.ContainsFunc(w.rel.Status.Checks, func(c v1alpha2.CheckStatus) bool { return c.Job != nil && c.Job.UID == a.UID }) {
 		w.t.Errorf("I9: %s with the status %+v", spell(a), w.rel.Status.Checks)
 	}
 	job.Suspended, job.ResourceVersion = false, "2"
@@ -61,8 +61,8 @@ func (w *model) deleteJob(a effect.Delete) bool {
 	if job == nil || job.UID != a.UID || a.ResourceVersion != "" && a.ResourceVersion != job.ResourceVersion {
 		return false
 	}
-	if job.Step != "" && !job.Done && !job.Suspended && !job.CannotCreatePod {
-		w.t.Errorf("I20: the operator stops step %s", job.Step)
+	if job.PrePromotionJob != "" && !job.Done && !job.Suspended && !job.CannotCreatePod {
+		w.t.Errorf("I20: the operator stops step %s", job.PrePromotionJob)
 	}
 	delete(w.jobs, a.Name)
 	return true

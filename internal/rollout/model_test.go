@@ -568,8 +568,8 @@ func spell(a effect.Action) string {
 	case effect.ApplyDeployment:
 		return fmt.Sprintf("ApplyDeployment %s %d", spellSlot(a.Slot), a.Replicas)
 	case effect.StartJob:
-		if a.Step != "" {
-			return "StartStep " + a.Step
+		if a.PrePromotionJob != "" {
+			return "StartStep " + a.PrePromotionJob
 		}
 		return "StartJob " + a.Check
 	case effect.Orphan:

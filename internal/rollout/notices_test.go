@@ -11,8 +11,8 @@ import (
 )
 
 // The operator quotes the API server's message for a permanent refusal.
-func TestWriteRefused(t *testing.T) {
-	n := effect.WriteRefusedEvent("create Deployment prod/shop-green: exceeded quota")
+func TestWriteDenied(t *testing.T) {
+	n := effect.WriteDeniedEvent("create Deployment prod/shop-green: exceeded quota")
 	coverage.notice(n.Reason)
 	if !n.Warning || !strings.HasPrefix(n.Message, "create Deployment prod/shop-green: exceeded quota. ") {
 		t.Errorf("it says %+v", n)

@@ -370,7 +370,7 @@ func TestUnsatisfiablePolicies(t *testing.T) {
 		},
 		"sec/51 a policy can refuse an unknown author": func(t *testing.T) {
 			w := stable(t)
-			w.policy(func(p *approval.Policy) { p.RefuseUnknownAuthor = true })
+			w.policy(func(p *approval.Policy) { p.DenyUnknownAuthor = true })
 			w.authors.Names = []string{"system:serviceaccount:argocd:app"}
 			w.edit("v2")
 			w.run()
@@ -512,8 +512,8 @@ func TestVotesOfPromotedRevision(t *testing.T) {
 	why := func(slot, want string) {
 		t.Helper()
 		for _, v := range w.rel.Status.Votes {
-			if v.Slot == slot && (v.Counted || v.Why != want) {
-				t.Errorf("the vote of %s is reported as %q, counted %v; want %q", slot, v.Why, v.Counted, want)
+			if v.Key == slot && (v.Counted || v.Message != want) {
+				t.Errorf("the vote of %s is reported as %q, counted %v; want %q", slot, v.Message, v.Counted, want)
 			}
 		}
 	}

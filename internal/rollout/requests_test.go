@@ -57,7 +57,7 @@ func TestRollbackByHand(t *testing.T) {
 			w.lag = false
 			w.run()
 			w.wants(v1alpha2.PhaseRolledBack)
-			if h := w.rel.Status.History[0]; h.AskedBy != "olga" || h.Reason != v1alpha2.SwitchRollback {
+			if h := w.rel.Status.History[0]; h.RequestedBy != "olga" || h.Reason != v1alpha2.SwitchRollback {
 				t.Errorf("on record is %+v, want a rollback that olga asked for", h)
 			}
 		},

@@ -49,7 +49,7 @@ func TestRestart(t *testing.T) {
 			digest, hash := w.rel.Status.Active.Digest, w.rel.Status.Active.TemplateHash
 			w.askRestart(1, "olga")
 			w.step()
-			if r := w.rel.Status.Active.Restart; r == nil || r.AskedBy != "olga" || !r.RequestTime.Time.Equal(w.now) || r.CompletionTime != nil {
+			if r := w.rel.Status.Active.Restart; r == nil || r.RequestedBy != "olga" || !r.RequestTime.Time.Equal(w.now) || r.CompletionTime != nil {
 				t.Errorf("on record is %+v, want that olga asked now", r)
 			}
 			w.run()
@@ -94,7 +94,7 @@ func TestRestart(t *testing.T) {
 				w.pass(time.Hour)
 				w.wantsActions()
 			}
-			if r := w.rel.Status.Active.Restart; r.AskedBy != "olga" || r.Number != 5 {
+			if r := w.rel.Status.Active.Restart; r.RequestedBy != "olga" || r.Number != 5 {
 				t.Errorf("on record is %+v, want number 5 of olga", r)
 			}
 		},
@@ -128,7 +128,7 @@ func TestRestart(t *testing.T) {
 			w := stable(t)
 			w.askRestart(1, "")
 			w.run()
-			if by := w.rel.Status.Active.Restart.AskedBy; by != "an unknown user" {
+			if by := w.rel.Status.Active.Restart.RequestedBy; by != "an unknown user" {
 				t.Errorf("asked has %q", by)
 			}
 		},

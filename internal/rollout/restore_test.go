@@ -106,7 +106,7 @@ func TestRestore(t *testing.T) {
 			w.wantsNotice(effect.EventBackupRestored)
 			w.wants(v1alpha2.PhaseAwaitingApproval)
 			w.wantsTraffic(blue)
-			if a, h := w.rel.Status.Active, w.rel.Status.History; a.OverlapSeconds != 0 || len(a.PostPromotion) != 1 || h[0].AskedBy != "root" || !strings.HasPrefix(h[0].Image, "v1") {
+			if a, h := w.rel.Status.Active, w.rel.Status.History; a.OverlapSeconds != 0 || len(a.PostPromotion) != 1 || h[0].RequestedBy != "root" || !strings.HasPrefix(h[0].Image, "v1") {
 				t.Errorf("the active revision is %+v, and the history is %+v", a, h)
 			}
 		},

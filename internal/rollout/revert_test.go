@@ -25,7 +25,7 @@ func (w *model) applies(image string) {
 func (w *model) wantsReverted(digest string) {
 	w.t.Helper()
 	st := w.rel.Status
-	if h := st.History[0]; st.Active.Digest != digest || st.Candidate != nil || h.Reason != v1alpha2.SwitchRollback || h.Request != v1alpha2.ByApply || h.AskedBy != "" {
+	if h := st.History[0]; st.Active.Digest != digest || st.Candidate != nil || h.Reason != v1alpha2.SwitchRollback || h.Request != v1alpha2.ByApply || h.RequestedBy != "" {
 		w.t.Fatalf("want a rollback by an apply to %s, but the last switch is %+v, and the candidate is %+v", digest, h, st.Candidate)
 	}
 	w.wantsTraffic(st.Active.Color)

@@ -119,7 +119,7 @@ func TestRollbackToAStoredRevision(t *testing.T) {
 			if a := w.rel.Status.Active; a.Digest != target || a.CompletionTime != nil {
 				t.Errorf("active is %+v, want %s, under observation", a, target)
 			}
-			if h := w.rel.Status.History[0]; h.AskedBy != "olga" || h.Reason != v1alpha2.SwitchRollback || h.Digest != target {
+			if h := w.rel.Status.History[0]; h.RequestedBy != "olga" || h.Reason != v1alpha2.SwitchRollback || h.Digest != target {
 				t.Errorf("on record is %+v", h)
 			}
 			w.wants(v1alpha2.PhaseRolledBack)

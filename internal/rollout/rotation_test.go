@@ -59,7 +59,7 @@ func TestARestartWaitsForItsRotation(t *testing.T) {
 		t.Errorf("the Pods restart with the old value: %+v", r)
 	}
 	delete(s.Secrets.Originals["password"].Values, "a")
-	want := v1alpha2.RestartStatus{Number: 1, AskedBy: "olga", Workload: "shop", Mark: s.Now.UnixMicro(), RequestTime: s.Timestamp()}
+	want := v1alpha2.RestartStatus{Number: 1, RequestedBy: "olga", Workload: "shop", Mark: s.Now.UnixMicro(), RequestTime: s.Timestamp()}
 	if r := rollout.Decide(s).Status.Active.Restart; r == nil || *r != want {
 		t.Errorf("the restart is %+v", r)
 	}

@@ -369,7 +369,7 @@ func TestUndoingARollback(t *testing.T) {
 			w.askToReinstate("olga")
 			w.run()
 			w.wantsActions("VerifyGate", "Scale green 3", "RoutePreview shop-preview green", "Shift green epoch 4")
-			if h := w.rel.Status.History[0]; h.Reason != v1alpha2.SwitchReinstate || h.AskedBy != "olga" || h.Digest != approved || !slices.Equal(h.Approvers, []string{"bob"}) {
+			if h := w.rel.Status.History[0]; h.Reason != v1alpha2.SwitchReinstate || h.RequestedBy != "olga" || h.Digest != approved || !slices.Equal(h.Approvers, []string{"bob"}) {
 				t.Errorf("the history has %+v", h)
 			}
 			w.wants(v1alpha2.PhaseObserving)
@@ -758,7 +758,7 @@ func TestOnCallSeesWhatToDo(t *testing.T) {
 			w.refused = "Services need a label"
 			w.step()
 			w.wants(v1alpha2.PhaseRollingBack)
-			w.wantsStalled(v1alpha2.ReasonWriteRefused, "Services need a label")
+			w.wantsStalled(v1alpha2.ReasonWriteDenied, "Services need a label")
 			w.wantsWaiting("Services need a label")
 		},
 		"a changed ConfigMap offers the failed spec again": func(t *testing.T) {

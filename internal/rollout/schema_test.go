@@ -39,7 +39,7 @@ type node struct {
 // small enough for etcd. Other texts have at most 320 bytes, and other lists 64 items.
 var longest = map[string]int{
 	"message": 1024, "failed": 1024, "ignored[]": 1024, "unhealthy": 640,
-	"why": 512, "reason": 512, "image": 512, "images[]": 512, "trouble": 384, "waitingFor": 512, "advice": 512, "blockers": 16,
+	"reason": 512, "image": 512, "images[]": 512, "trouble": 384, "waitingFor": 512, "advice": 512, "blockers": 16,
 	"unsigned": 256, // one for each object of a candidate, and of the revision that it adopts
 	"votes":    32, "checks": 32, "services": 64, "removedServices": 64, "history": 8,
 	"fields": 1024, "ignored": 8, "replacedPorts": 32, "breakGlassReviews": 4,
@@ -48,7 +48,7 @@ var longest = map[string]int{
 
 // keys has the fields that identify an entry of a list.
 var listKeys = map[string][]string{
-	"conditions": {"type"}, "votes": {"slot"}, "breakGlassReviews": {"id"}, "checks": {"stage", "name"},
+	"conditions": {"type"}, "votes": {"key"}, "breakGlassReviews": {"id"}, "checks": {"stage", "name"},
 	"history": {"epoch"}, "config": {"kind", "name"}, "services": {"name"}, "replacedPorts": {"name"},
 }
 

@@ -152,8 +152,8 @@ func (w *model) become(tr transition, change func(*v1alpha2.ReleaseSpec)) {
 		w.approve("bob")
 		w.approve("carol")
 		w.run()
-		for _, step := range w.rel.Spec.PrePromotionJobs {
-			w.finish(step.Name)
+		for _, job := range w.rel.Spec.PrePromotionJobs {
+			w.finish(job.Name)
 		}
 	}
 	w.pass(3 * time.Hour)

@@ -64,10 +64,10 @@ func describeRetries(status *v1alpha2.ReleaseStatus) (sentences []string) {
 			sentences = append(sentences, "Passed check "+check.Name+" only after "+wording.Plural(int(check.Failures), "failed run"))
 		}
 	}
-	for _, step := range status.PrePromotionJobs {
-		if step.Digest == candidate.Digest && step.Job.Run > 1 {
+	for _, job := range status.PrePromotionJobs {
+		if job.Digest == candidate.Digest && job.Job.Run > 1 {
 			sentences = append(sentences,
-				fmt.Sprintf("Needed %d runs of pre-promotion Job %s, because its Pod was deleted or evicted", step.Job.Run, step.Name))
+				fmt.Sprintf("Needed %d runs of pre-promotion Job %s, because its Pod was deleted or evicted", job.Job.Run, job.Name))
 		}
 	}
 	return sentences

@@ -15,7 +15,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/sets"
 )
 
-// field is a changed field of a workload, a step, a Service, a check or the Release.
+// field is a changed field of a workload, a pre-promotion Job, a Service, a check or the Release.
 type field struct {
 	jsondiff.Difference
 	keys []string

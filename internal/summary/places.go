@@ -21,7 +21,7 @@ func (n placeNames) ofSection(section revision.Section) string {
 			return application
 		}
 		return "workload " + section.Object
-	case revision.SectionStep:
+	case revision.SectionJob:
 		return "Job " + section.Object
 	case revision.SectionParameters, revision.SectionChecks:
 		return "the Release"

@@ -254,7 +254,7 @@ func describeVotes(status *v1alpha2.ReleaseStatus) string {
 	return cmp.Or(strings.Join(sentences, ". "), "No further approval is needed")
 }
 
-// DescribeBlockers completes the words "waits for", such as "step migrate, then the Pods of green".
+// DescribeBlockers completes the words "waits for", such as "Job migrate, then the Pods of green".
 func DescribeBlockers(blockers v1alpha2.Blockers) string {
 	var phrases []string
 	for _, blocker := range blockers[:min(len(blockers), maxNames)] {
@@ -387,12 +387,12 @@ func describeReinstatement(after *revision.Revision, hasEarlierRevision bool) st
 	if after.Spec.ObservationSeconds == 0 {
 		answer = "Yes, but only manually"
 	}
-	var steps []string
-	for _, step := range after.Steps() {
-		steps = append(steps, step.Name)
+	var jobs []string
+	for _, job := range after.PrePromotionJobs() {
+		jobs = append(jobs, job.Name)
 	}
-	if len(steps) > 0 {
-		answer += ". A rollback does not undo " + nameFew("Job", steps)
+	if len(jobs) > 0 {
+		answer += ". A rollback does not undo " + nameFew("Job", jobs)
 	}
 	return answer
 }

@@ -171,9 +171,9 @@ func (w *warnings) podsOf(r *revision.Revision) (pods []pod) {
 	for _, workload := range r.Workloads {
 		pods = append(pods, pod{w.names.ofWorkload(&workload), *r.AsWritten(&workload).Pod()})
 	}
-	for _, step := range r.Steps() {
-		if template, err := step.Job.PodTemplate(); err == nil && !step.IsCommand() {
-			pods = append(pods, pod{"Job " + step.Name, template})
+	for _, job := range r.PrePromotionJobs() {
+		if template, err := job.Job.PodTemplate(); err == nil && !job.IsCommand() {
+			pods = append(pods, pod{"Job " + job.Name, template})
 		}
 	}
 	checks := cmp.Or(r.Spec.Checks, &v1alpha2.Checks{})
@@ -186,8 +186,8 @@ func (w *warnings) podsOf(r *revision.Revision) (pods []pod) {
 	return pods
 }
 
-// compareAccess warns of each ServiceAccount, Secret and image that a Pod did not have. It compares a new workload or step with all
-// earlier Pods.
+// compareAccess warns of each ServiceAccount, Secret and image that a Pod did not have. It compares a new workload or pre-promotion
+// Job with all earlier Pods.
 //
 //guard:i1
 func (w *warnings) compareAccess(before, after []pod) {
@@ -298,15 +298,15 @@ func (w *warnings) inspectSection(section revision.Section) {
 		return
 	}
 	switch section.Kind {
-	case revision.SectionStep:
-		w.inspectStep(section)
+	case revision.SectionJob:
+		w.inspectJob(section)
 	case revision.SectionChecks:
 		w.inspectChecks(changedFields(section))
 	}
 }
 
 //guard:i1
-func (w *warnings) inspectStep(section revision.Section) {
+func (w *warnings) inspectJob(section revision.Section) {
 	place := w.names.ofSection(section)
 	isUnusual := func(f field) bool { return f.containerField() != "image" && !f.onlyMakesRoom() } // compareAccess warns of a new image
 	switch {

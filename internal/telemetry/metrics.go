@@ -168,7 +168,7 @@ func measureSwitch(rel *v1alpha2.Release, before *v1alpha2.SwitchStatus) {
 	if sw.PatchTime != nil && before.PatchTime == nil {
 		switchDurations.WithLabelValues(string(sw.Reason), "patch").Observe(sw.PatchTime.Sub(sw.StartTime.Time).Seconds())
 		switch {
-		case sw.Reason == v1alpha2.SwitchRollback && sw.AskedBy != "":
+		case sw.Reason == v1alpha2.SwitchRollback && sw.RequestedBy != "":
 			rollbacks.WithLabelValues(rel.Namespace, rel.Name, triggerRequest).Inc()
 		case sw.Reason == v1alpha2.SwitchRollback:
 			rollbacks.WithLabelValues(rel.Namespace, rel.Name, triggerFailure).Inc()
@@ -271,6 +271,6 @@ func overdueReviews(rel *v1alpha2.Release) (n float64) {
 
 func hadVote(votes []v1alpha2.VoteStatus, v v1alpha2.VoteStatus) bool {
 	return slices.ContainsFunc(votes, func(h v1alpha2.VoteStatus) bool {
-		return h.Slot == v.Slot && h.User == v.User && h.Decision == v.Decision && h.Counted == v.Counted
+		return h.Key == v.Key && h.User == v.User && h.Decision == v.Decision && h.Counted == v.Counted
 	})
 }

@@ -51,9 +51,9 @@ func (p revisionPhase) asLast() revisionPhase {
 // finishedPhases returns the phases that a commit has finished. commitTime is the end of those phases
 // whose end is not in the status.
 func finishedPhases(before, now *v1alpha2.ReleaseStatus, commitTime time.Time) []revisionPhase {
-	phases := stepPhases(before, now)
+	phases := jobPhases(before, now)
 	ofCandidate := append(interruptedPhases(before, now, commitTime), completedPhases(before, now)...)
-	phases = append(phases, withoutStepTime(before, ofCandidate)...)
+	phases = append(phases, withoutJobTime(before, ofCandidate)...)
 	phases = append(phases, switchPhases(before, now)...)
 	return append(phases, observationPhases(before, now)...)
 }
@@ -64,7 +64,7 @@ func hasSameCandidate(before, now *v1alpha2.ReleaseStatus) bool {
 }
 
 // interruptedPhases returns the phase that the candidate was in before a commit, if the commit has ended that phase
-// without completing it. That happens when the candidate halts, starts its steps or Pods, grows, or is replaced.
+// without completing it. That happens when the candidate halts, starts its pre-promotion Jobs or Pods, grows, or is replaced.
 func interruptedPhases(before, now *v1alpha2.ReleaseStatus, commitTime time.Time) []revisionPhase {
 	was := before.Candidate
 	if was == nil || was.Halted != nil || isSwitchingTo(before.Switch, was.RevisionNumber) {
@@ -87,7 +87,7 @@ func interruptedPhases(before, now *v1alpha2.ReleaseStatus, commitTime time.Time
 	switch {
 	case is.Halted != nil:
 		return []revisionPhase{phase.endAt(is.Halted.Time.Time, is.Halted.Reason).asLast()}
-	case lastStep(before) == nil && lastStep(now) != nil:
+	case lastJob(before) == nil && lastJob(now) != nil:
 		return []revisionPhase{phase.endAt(now.PrePromotionJobs[0].StartTime.Time, outcomeStarted)}
 	case was.Size == v1alpha2.NoSize && is.Size == v1alpha2.FullSize:
 		return []revisionPhase{phase.endAt(commitTime, outcomeStarted)}

@@ -169,7 +169,7 @@ func TestTransitions(t *testing.T) {
 }
 
 func TestVotes(t *testing.T) {
-	vote := v1alpha2.VoteStatus{Slot: "bob", User: "bob", Decision: "approve"}
+	vote := v1alpha2.VoteStatus{Key: "bob", User: "bob", Decision: "approve"}
 	counted := vote
 	counted.Counted = true
 	with := func(votes ...v1alpha2.VoteStatus) v1alpha2.ReleaseStatus { return v1alpha2.ReleaseStatus{Votes: votes} }
@@ -211,7 +211,7 @@ func TestSwitches(t *testing.T) {
 	grows(t, `countersign_rollbacks_total{name="",namespace="",trigger="failure"}`, 0, func() { eventsOf(t, intended, promote) })
 	asked := settled
 	asked.Switch = settled.Switch.DeepCopy()
-	asked.Switch.AskedBy = "alice"
+	asked.Switch.RequestedBy = "alice"
 	grows(t, `countersign_rollbacks_total{name="",namespace="",trigger="request"}`, 1, func() { eventsOf(t, intended, asked) })
 }
 

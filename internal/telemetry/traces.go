@@ -137,7 +137,7 @@ func addSpanEvents(span trace.Span, p revisionPhase, rel *v1alpha2.Release, befo
 		for _, v := range rel.Status.Votes {
 			if v.Time != nil {
 				span.AddEvent("vote", trace.WithTimestamp(v.Time.Time), trace.WithAttributes(
-					attribute.String("slot", v.Slot),
+					attribute.String("key", v.Key),
 					attribute.String("decision", v.Decision),
 					attribute.Bool("counted", v.Counted),
 					attribute.String("rule", v.Rule),

@@ -83,7 +83,7 @@ func lived(t *testing.T, c *collector, uid string, restarts bool) []*tracev1.Spa
 		return switching(v1alpha2.SwitchPromote, 2, 10, patched, settled)
 	}
 	cast := func(s v1alpha2.ReleaseStatus) v1alpha2.ReleaseStatus {
-		s.Votes = []v1alpha2.VoteStatus{{Slot: "alice", User: "alice@corp", Decision: "approve", Counted: true, Rule: "p/qa", Time: second(8)}}
+		s.Votes = []v1alpha2.VoteStatus{{Key: "alice", User: "alice@corp", Decision: "approve", Counted: true, Rule: "p/qa", Time: second(8)}}
 		return s
 	}
 	tested := candidate(2, 1, 3, 4)

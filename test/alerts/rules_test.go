@@ -130,9 +130,9 @@ countersign_release_phase{` + release + `,phase="Preparing",pod="a"} 1x60`, 9, 1
 	{"NothingToGoBackTo", "CountersignServingFails", `countersign_release_stalled{` + release + `,reason="RollbackImpossible",pod="a"} 1x60`, 0, 2, "kubectl describe release shop -n prod", ""},
 	{"SharedFailure", "CountersignServingFails", `countersign_release_stalled{` + release + `,reason="RollbackDelayed",pod="a"} 1x60`, 0, 2, "kubectl describe release shop -n prod", ""},
 	{"Irreversible", "CountersignServingFails", `countersign_release_stalled{` + release + `,reason="Irreversible",pod="a"} 1x60`, 0, 2, "kubectl describe release shop -n prod", ""},
-	{"RefusedRollback", "CountersignServingFails", `countersign_release_stalled{` + release + `,reason="WriteRefused",pod="a"} 1x60
+	{"RefusedRollback", "CountersignServingFails", `countersign_release_stalled{` + release + `,reason="WriteDenied",pod="a"} 1x60
 countersign_release_phase{` + release + `,phase="RollingBack",pod="a"} 1x60`, 0, 2, "kubectl describe release shop -n prod", ""},
-	{"RefusedCandidate", "CountersignServingFails", `countersign_release_stalled{` + release + `,reason="WriteRefused",pod="a"} 1x60
+	{"RefusedCandidate", "CountersignServingFails", `countersign_release_stalled{` + release + `,reason="WriteDenied",pod="a"} 1x60
 countersign_release_phase{` + release + `,phase="Preparing",pod="a"} 1x60`, 50, -1, "", ""},
 	{"Blind", "CountersignCannotObserve", `countersign_release_stalled{` + release + `,reason="ChecksUnreachable",pod="a"} 1x60
 countersign_release_phase{` + release + `,phase="Observing",pod="a"} 1x60`, 0, 2, "kubectl describe release shop -n prod", ""},

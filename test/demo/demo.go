@@ -103,7 +103,7 @@ func (d *demo) releaseThirdVersion(t framework.T) {
 	const nextField = "        imagePullPolicy"
 	d.KubectlApply(t, framework.Developer, strings.Replace(readSample(t, d.Cluster, "v3"), nextField, env+nextField, 1))
 	changed := d.AwaitCandidateAfter(t, approvedRevision).Status
-	d.showRelease(t, "-o", `jsonpath={range .status.votes[*]}{.slot}: counted={.counted}, {.why}{"\n"}{end}`)
+	d.showRelease(t, "-o", `jsonpath={range .status.votes[*]}{.key}: counted={.counted}, {.message}{"\n"}{end}`)
 	if len(changed.Votes) == 0 || changed.Votes[0].Counted {
 		t.Fatalf("want alice's approval to be listed but not counted after the change, got %+v", changed.Votes)
 	}

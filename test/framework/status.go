@@ -88,7 +88,7 @@ func Describe(release *v1alpha2.Release) string {
 		text += fmt.Sprintf("\n  check %s is %s: %s", c.Name, c.State, c.Message)
 	}
 	for _, v := range status.Votes {
-		text += fmt.Sprintf("\n  vote %s by %s counted=%t: %s", v.Slot, v.User, v.Counted, v.Why)
+		text += fmt.Sprintf("\n  vote %s by %s counted=%t: %s", v.Key, v.User, v.Counted, v.Message)
 	}
 	return text
 }

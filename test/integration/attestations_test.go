@@ -105,7 +105,7 @@ func TestAuthorsOfCodeCannotApprove(t *testing.T) {
 	// A late attestation ends the vote of its author. The first one costs an approver.
 	s.attest(t, "one", s.envelope(t, 1, dana, alice))
 	s.awaitApproved(t, v1alpha2.ReasonAwaitingApproval, "does not list the commit of the active revision")
-	if st := s.Release(t).Status; st.Approvals != "1/2" || st.Votes[0].Counted || !strings.Contains(st.Votes[0].Why, `commit 222222222222 "Change 2"`) {
+	if st := s.Release(t).Status; st.Approvals != "1/2" || st.Votes[0].Counted || !strings.Contains(st.Votes[0].Message, `commit 222222222222 "Change 2"`) {
 		t.Errorf("the approvals are %s: %+v", st.Approvals, st.Votes)
 	}
 	framework.ExpectDenied(t, "a person whom people lacks", s.TryApprove(t, "dana", first), "could be the commit author github:dana")

@@ -129,7 +129,7 @@ func (s *shop) confirm(t *testing.T, who string) *v1alpha2.Release {
 	s.Annotate(t, who, v1alpha2.RestoreAnnotation, digest)
 	s.AwaitActive(t, digest)
 	rel := s.Await(t, "the votes of the backup are gone", func(r *v1alpha2.Release) bool { return len(r.Status.Votes) == 0 })
-	if last := rel.Status.History[0]; last.Reason != v1alpha2.SwitchRestore || !strings.Contains(last.AskedBy, who) || len(rel.Status.Active.Approvers) > 0 {
+	if last := rel.Status.History[0]; last.Reason != v1alpha2.SwitchRestore || !strings.Contains(last.RequestedBy, who) || len(rel.Status.Active.Approvers) > 0 {
 		t.Errorf("the history has %+v, and the approvers are %v", last, rel.Status.Active.Approvers)
 	}
 	if r := s.awaitRecord(t, digest); r.Switch.Reason != v1alpha2.SwitchRestore || len(r.By) != 1 || !strings.Contains(r.By[0], who) || r.Switch.Evidence != nil {

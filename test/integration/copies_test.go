@@ -174,7 +174,7 @@ func TestCopiedReceipts(t *testing.T) {
 			t.Fatalf("%v: the test needs an admitted request", err)
 		}
 		to.awaitIgnored(t, "alice")
-		if why := to.Release(t).Status.Votes[0].Why; !strings.Contains(why, "it was written in namespace "+from.Namespace) {
+		if why := to.Release(t).Status.Votes[0].Message; !strings.Contains(why, "it was written in namespace "+from.Namespace) {
 			t.Errorf("the reason is %q", why)
 		}
 		to.neverMoves(t, "none")

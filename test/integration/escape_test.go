@@ -141,7 +141,7 @@ func TestRelabeledNamespace(t *testing.T) {
 		s.install(t, object(t, "apiVersion: v1\nkind: Namespace\nmetadata: {name: "+s.Namespace+", labels: "+labels+"}"))
 		for _, a := range statusRules()[0].refused {
 			t.Run("sec/45 "+labels+" "+a.what, func(t *testing.T) {
-				s.each(t, a, func(t *testing.T, err error) { refusedBy(t, statusRules()[0], a, err) })
+				s.each(t, a, func(t *testing.T, err error) { deniedBy(t, statusRules()[0], a, err) })
 			})
 		}
 	}
@@ -225,12 +225,12 @@ func TestPoliciesSeeMutations(t *testing.T) {
 	says := "You cannot vote and change the spec in one request"
 	s.saysSoon(t, cast, says)
 	t.Run("sec/64 "+cast.what, func(t *testing.T) {
-		s.each(t, cast, func(t *testing.T, err error) { refusedBy(t, rule{policy: votesPolicy, says: says}, cast, err) })
+		s.each(t, cast, func(t *testing.T, err error) { deniedBy(t, rule{policy: votesPolicy, says: says}, cast, err) })
 	})
 	alone := attempt{what: "a changed spec that the requester did not send", who: "bob", on: "releases/shop", change: annotate("example.com/team", "till")}
 	t.Run("sec/64 "+alone.what, func(t *testing.T) {
 		s.each(t, alone, func(t *testing.T, err error) {
-			refusedBy(t, rule{policy: votesPolicy, says: "The webhook countersign did not record "}, alone, err)
+			deniedBy(t, rule{policy: votesPolicy, says: "The webhook countersign did not record "}, alone, err)
 		})
 	})
 }

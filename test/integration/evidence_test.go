@@ -215,7 +215,7 @@ func TestUndoStartsNoPodWithoutItsRecord(t *testing.T) {
 	s.awaitNoStart(t, "green")
 	s.delete(t, binding)
 	s.AwaitActive(t, second)
-	if r := s.awaitRecorded(t, "Promote Promote Rollback Start Undo")[3]; r.Switch.Reason != v1alpha2.SwitchReinstate || r.Switch.To != second || !slices.Equal(r.By, []string{email("alice")}) {
+	if r := s.awaitRecorded(t, "Promote Promote Rollback Start Reinstate")[3]; r.Switch.Reason != v1alpha2.SwitchReinstate || r.Switch.To != second || !slices.Equal(r.By, []string{email("alice")}) {
 		t.Errorf("the record of the start is %+v, with %+v", r, r.Switch)
 	}
 }
@@ -228,7 +228,7 @@ func TestRollbackByAProgramNamesNoPerson(t *testing.T) {
 	s.AwaitStable(t)
 	s.Promote(t, "v2")
 	s.Apply(t, "bot", s.manifest(t, "v1"))
-	if h := s.AwaitActive(t, first).Status.History[0]; h.Request != v1alpha2.ByApply || h.AskedBy != "" {
+	if h := s.AwaitActive(t, first).Status.History[0]; h.Request != v1alpha2.ByApply || h.RequestedBy != "" {
 		t.Errorf("the history has %+v", h)
 	}
 	if r := s.awaitRecorded(t, "Promote Promote Rollback")[2]; !r.UnknownPerson || !slices.Contains(r.By, s.people["bot"].name) {
@@ -298,8 +298,8 @@ func TestUndoOfAnEmergency(t *testing.T) {
 		"an approver or the person on call")
 	s.Annotate(t, "erin", v1alpha2.ReinstateAnnotation, second)
 	s.AwaitActive(t, second)
-	all := s.awaitRecorded(t, "Promote BreakGlass Rollback Start Undo")
-	if row := records.RowOf(all[4]); row.Event != "Undo" || !row.Emergency || row.BreakGlassID != id || row.By != email("erin") {
+	all := s.awaitRecorded(t, "Promote BreakGlass Rollback Start Reinstate")
+	if row := records.RowOf(all[4]); row.Event != "Reinstate" || !row.Emergency || row.BreakGlassID != id || row.By != email("erin") {
 		t.Errorf("the last row is %+v", row)
 	}
 }

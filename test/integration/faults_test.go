@@ -125,14 +125,14 @@ func (s *shop) awaitIgnored(t *testing.T, slot string) {
 	t.Helper()
 	rel := s.Await(t, "the vote in slot "+slot+" is explained", func(r *v1alpha2.Release) bool {
 		for _, v := range r.Status.Votes {
-			if v.Slot == slot {
+			if v.Key == slot {
 				return true
 			}
 		}
 		return false
 	})
 	for _, v := range rel.Status.Votes {
-		if v.Slot == slot && (v.Counted || v.Why == "") {
+		if v.Key == slot && (v.Counted || v.Message == "") {
 			t.Errorf("%s; want the vote in slot %s not to count", framework.Describe(rel), slot)
 		}
 	}

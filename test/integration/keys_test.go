@@ -43,7 +43,7 @@ func TestKeyRotation(t *testing.T) {
 	s.Approve(t, "alice", digest)
 	s.rotate(t, digest, signingkey.Compromised)
 	s.Await(t, "alice's vote no longer counts", func(r *v1alpha2.Release) bool {
-		return len(r.Status.Votes) > 0 && !r.Status.Votes[0].Counted && strings.Contains(r.Status.Votes[0].Why, "no longer trusted")
+		return len(r.Status.Votes) > 0 && !r.Status.Votes[0].Counted && strings.Contains(r.Status.Votes[0].Message, "no longer trusted")
 	})
 }
 
@@ -67,8 +67,8 @@ func TestForeignKey(t *testing.T) {
 		s.awaitApproved(t, v1alpha2.ReasonAuthorsUnknown)
 		framework.Must(t, s.Operator.AwaitReady(framework.Context()))
 		for _, v := range s.Release(t).Status.Votes {
-			if v.Counted || !strings.Contains(v.Why, "no longer trusted") {
-				t.Errorf("vote %s counted=%t: %s", v.Slot, v.Counted, v.Why)
+			if v.Counted || !strings.Contains(v.Message, "no longer trusted") {
+				t.Errorf("vote %s counted=%t: %s", v.Key, v.Counted, v.Message)
 			}
 		}
 	})
@@ -254,7 +254,7 @@ func TestDryRunReceipts(t *testing.T) {
 			t.Fatalf("%v; the test needs an admitted request", err)
 		}
 		s.awaitIgnored(t, "alice")
-		if why := s.Release(t).Status.Votes[0].Why; !strings.Contains(why, "dry run") {
+		if why := s.Release(t).Status.Votes[0].Message; !strings.Contains(why, "dry run") {
 			t.Errorf("the reason is %q", why)
 		}
 	})

@@ -33,7 +33,7 @@ func TestPipelineIsAProgram(t *testing.T) {
 		s.Approve(t, "bob", digest)
 		s.Await(t, "both votes count", func(r *v1alpha2.Release) bool { return len(r.Status.Votes) == 2 })
 		s.awaitApproved(t, v1alpha2.ReasonAwaitingApproval, "a change has an unknown author")
-		if got := s.Release(t).Status.Candidate.UnknownAuthors; !got.Has(v1alpha2.CauseProgram) || got[0].Name != pipelineName {
+		if got := s.Release(t).Status.Candidate.UnknownAuthors; !got.Has(v1alpha2.CauseAutomation) || got[0].Name != pipelineName {
 			t.Errorf("approvers read that it is unknown who changed %q", got)
 		}
 	})

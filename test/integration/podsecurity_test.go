@@ -82,7 +82,7 @@ func TestPolicyAgreesWithThePodSecurityStandards(t *testing.T) {
 	policyPool.join(t)
 	s := othersStage(t)
 	for _, level := range []string{"restricted", "baseline"} {
-		s.put(t, "operator", object(t, indexText("shop")+"podSecurity: "+level+"\nrefusals:"+refusalsText))
+		s.put(t, "operator", object(t, indexText("shop")+"podSecurity: "+level+"\ndenyRules:"+refusalsText))
 		s.saysSoon(t, attempt{who: "dev", create: otherPod(dbImage, "", "hostPID: true,", "")}, "level "+level)
 		for _, patch := range securityPatches() {
 			manifest, pod := patchedPod(t, patch)

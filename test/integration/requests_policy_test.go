@@ -161,7 +161,7 @@ func requestsRules() []rule {
 			{what: "a withdrawn request", who: "mallory", on: "releases/asked", change: asks("rollback", "", "")},
 		},
 	}, {
-		says: "Only people can undo a rollback or end an observation of Release ",
+		says: "Only people can reinstate a revision or end an observation of Release ",
 		refused: []attempt{
 			{what: "the end of an observation by a pipeline", who: "pipeline", on: "releases/undoable", change: asks("end-observation", digestOne+"/1", pipelineName)},
 			{what: "an undo by a pipeline", who: "pipeline", on: "releases/undoable", change: asks("reinstate", digestTwo, pipelineName)},

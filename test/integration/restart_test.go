@@ -32,7 +32,7 @@ func TestRestart(t *testing.T) {
 	rel := s.Await(t, "the Pods have restarted", func(r *v1alpha2.Release) bool {
 		return r.Status.Active.Restart != nil && r.Status.Active.Restart.CompletionTime != nil
 	})
-	if by := rel.Status.Active.Restart.AskedBy; by != email("dev") {
+	if by := rel.Status.Active.Restart.RequestedBy; by != email("dev") {
 		t.Errorf("the restart was requested by %q, want %s", by, email("dev"))
 	}
 	if rel.Status.Phase != v1alpha2.PhaseStable || rel.Status.Active.Digest != digest || rel.Status.Candidate != nil || rel.Status.Epoch != 1 {

@@ -44,7 +44,7 @@ func TestStoredRevisions(t *testing.T) {
 	s.awaitNoPrevious(t)
 	s.Annotate(t, "dev", v1alpha2.RollbackAnnotation, digests[2])
 	back := s.AwaitActive(t, digests[1])
-	if h := back.Status.History[0]; h.Reason != v1alpha2.SwitchRollback || h.AskedBy != email("dev") {
+	if h := back.Status.History[0]; h.Reason != v1alpha2.SwitchRollback || h.RequestedBy != email("dev") {
 		t.Errorf("the rollback is %+v", h)
 	}
 	d, err := s.admin.resource("deployments", s.Namespace).Get(framework.Context(), "shop-"+s.selector(t), metav1.GetOptions{})

@@ -71,7 +71,7 @@ func (s *stage) run(t *testing.T, r rule) {
 	}
 	for _, a := range r.refused {
 		t.Run(strings.TrimSpace(cmp.Or(a.row, r.row)+" refused: "+a.what), func(t *testing.T) {
-			s.every(t, a, "sec/23 ", func(t *testing.T, err error) { refusedBy(t, r, a, err) })
+			s.every(t, a, "sec/23 ", func(t *testing.T, err error) { deniedBy(t, r, a, err) })
 		})
 	}
 	for _, a := range r.admitted {
@@ -85,7 +85,7 @@ func (s *stage) run(t *testing.T, r rule) {
 	}
 }
 
-func refusedBy(t *testing.T, r rule, a attempt, err error) {
+func deniedBy(t *testing.T, r rule, a attempt, err error) {
 	t.Helper()
 	switch {
 	case err == nil:

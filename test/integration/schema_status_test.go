@@ -15,7 +15,7 @@ import (
 
 // fullStatus sets a field of the status that has a schema, and two whose inner fields have none.
 var fullStatus = set("status", map[string]any{
-	"phase": "Observing", "active": map[string]any{"color": "blue"}, "votes": []any{map[string]any{"slot": "alice"}},
+	"phase": "Observing", "active": map[string]any{"color": "blue"}, "votes": []any{map[string]any{"key": "alice"}},
 })
 
 func statusCases() []schemaCase {

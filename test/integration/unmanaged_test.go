@@ -126,7 +126,7 @@ rules: [{apiGroups: [""], resources: [pods, pods/exec, pods/attach, pods/ephemer
 	s.put(t, "dev", object(t, unmanagedWorkload("Deployment", "own", "{app: own}", "registry/app:v1")))
 	s.put(t, "operator", object(t, unmanagedWorkload("Deployment", "gone-blue", "{countersign.dev/release: gone}", "registry/app:v1")))
 	s.put(t, "operator", object(t, unmanagedWorkload("Deployment", "left-blue", "{countersign.dev/release: left}", "registry/app:v1")))
-	s.put(t, "operator", object(t, indexText("shop")+"left: {left: {digest: d, color: blue, templateHash: h}}\npodSecurity: baseline\nrefusals:"+refusalsText))
+	s.put(t, "operator", object(t, indexText("shop")+"left: {left: {digest: d, color: blue, templateHash: h}}\npodSecurity: baseline\ndenyRules:"+refusalsText))
 	s.saysSoon(t, attempt{who: "dev", create: otherPod("registry/evil", "", "", "")}, "belongs to no Release")
 	return s
 }
@@ -222,7 +222,7 @@ func TestUnmanagedWorkloadsPolicy(t *testing.T) {
 // TestReportsAgreeWithTheRefusal gives the Pods of TestUnmanagedWorkloadsPolicy to the rule in Go.
 func TestReportsAgreeWithTheRefusal(t *testing.T) {
 	rules := unmanaged.Rules{Apply: true}
-	if err := yaml.UnmarshalStrict([]byte(refusalsText), &rules.Refusals); err != nil {
+	if err := yaml.UnmarshalStrict([]byte(refusalsText), &rules.DenyRules); err != nil {
 		t.Fatal(err)
 	}
 	for _, row := range otherPods {

@@ -24,7 +24,7 @@ func TestRollbackAndDeletionWithoutWebhook(t *testing.T) {
 	s.AwaitStable(t)
 	second := s.Promote(t, "v2").Status.Active.Digest
 	s.Annotate(t, "bob", rollback, second)
-	if got := s.AwaitActive(t, first).Status.History[0].AskedBy; got != email("bob") {
+	if got := s.AwaitActive(t, first).Status.History[0].RequestedBy; got != email("bob") {
 		t.Errorf("with the webhook, the requester is %q", got)
 	}
 	third := s.Promote(t, "v3").Status.Active.Digest

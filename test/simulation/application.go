@@ -144,14 +144,14 @@ func (s *sim) cronJob(name string) v1alpha2.WorkloadRef {
 	return v1alpha2.WorkloadRef{Name: s.addManifest(name, c), Kind: string(v1alpha2.CronJobKind)}
 }
 
-func (s *sim) stepsNamed(names ...string) (steps []v1alpha2.PrePromotionJob) {
+func (s *sim) stepsNamed(names ...string) (jobs []v1alpha2.PrePromotionJob) {
 	for _, name := range names {
-		steps = append(steps, v1alpha2.PrePromotionJob{Name: name, Job: v1alpha2.JobSpec{
+		jobs = append(jobs, v1alpha2.PrePromotionJob{Name: name, Job: v1alpha2.JobSpec{
 			Template:       runtime.RawExtension{Raw: []byte(`{"spec":{"containers":[{"name":"step","image":"` + s.newImage(good) + `"}]}}`)},
 			TimeoutSeconds: int32(s.parts.app.stepTakes/time.Second) + int32(10+s.parts.app.rng.IntN(30)),
 		}})
 	}
-	return steps
+	return jobs
 }
 
 // newVersion gives a spec the steps and parts of a new version. Without faults, they are all healthy.

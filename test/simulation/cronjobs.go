@@ -68,12 +68,12 @@ func (s *sim) runScheduled(j *batchv1.Job) {
 	}
 }
 
-func isStep(j *batchv1.Job) bool { return j.Labels[v1alpha2.StepLabel] != "" }
+func isPrePromotion(j *batchv1.Job) bool { return j.Labels[v1alpha2.PrePromotionJobLabel] != "" }
 
 func suspended(j *batchv1.Job) bool { return j.Spec.Suspend != nil && *j.Spec.Suspend }
 
-// runStep runs the Job of a step. It can fail or hang, and somebody can delete it.
-func (s *sim) runStep(j *batchv1.Job) {
+// runPrePromotionJob runs the Job of a step. It can fail or hang, and somebody can delete it.
+func (s *sim) runPrePromotionJob(j *batchv1.Job) {
 	app := s.parts.app
 	switch facts := s.jobs.facts[j.UID]; {
 	case !s.calm && s.weather.mischief+s.weather.intrusion > 0 && !finished(j) && app.chance(25):

@@ -55,7 +55,7 @@ func (s *sim) rollBackDuringStep() {
 	s.parts.app.stepTakes = 3 * rollbackWithin
 	s.applyWith(0)
 	s.approveUntil("the start of a step", func(*v1alpha2.ReleaseStatus) bool {
-		return len(live(s, kindJob, func(j *batchv1.Job) bool { return isStep(j) && !finished(j) && s.jobs.facts[j.UID] != nil })) > 0
+		return len(live(s, kindJob, func(j *batchv1.Job) bool { return isPrePromotion(j) && !finished(j) && s.jobs.facts[j.UID] != nil })) > 0
 	})
 	s.parts.app.stepTakes = usual
 	s.withdrawAll()

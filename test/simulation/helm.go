@@ -88,19 +88,19 @@ type upgrade struct {
 }
 
 // withHookStep adds the step that names the hook, if the application has one.
-func (s *sim) withHookStep(steps []v1alpha2.PrePromotionJob) []v1alpha2.PrePromotionJob {
+func (s *sim) withHookStep(jobs []v1alpha2.PrePromotionJob) []v1alpha2.PrePromotionJob {
 	c := &s.parts.chart
-	if !c.on || slices.ContainsFunc(steps, namesHook) {
-		return steps
+	if !c.on || slices.ContainsFunc(jobs, namesHook) {
+		return jobs
 	}
 	ref := &v1alpha2.HookRef{Name: hookName, Optional: c.isOptional}
 	if c.numbersJobs {
 		ref.Name += "-*"
 	}
-	return append(slices.Clone(steps), v1alpha2.PrePromotionJob{Name: hookStep, JobRef: ref})
+	return append(slices.Clone(jobs), v1alpha2.PrePromotionJob{Name: hookStep, JobRef: ref})
 }
 
-func namesHook(step v1alpha2.PrePromotionJob) bool { return step.JobRef != nil }
+func namesHook(job v1alpha2.PrePromotionJob) bool { return job.JobRef != nil }
 
 // newHooks returns the hooks for an image of the application. As in a real chart, their other values often stay the same.
 func (s *sim) newHooks(image string) hookContent {

@@ -79,8 +79,8 @@ func (s *sim) jobController() {
 		case isPin(j):
 		case isScheduled(j):
 			s.runScheduled(j)
-		case isStep(j):
-			s.runStep(j)
+		case isPrePromotion(j):
+			s.runPrePromotionJob(j)
 		case !s.calm && s.weather.mischief+s.weather.intrusion > 0 && s.jobs.rng.IntN(300) == 0:
 			s.meddle(j)
 		case suspended(j):

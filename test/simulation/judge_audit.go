@@ -105,7 +105,7 @@ func (o *oracle) onRecord(r record) {
 		}
 	case *batchv1.Job:
 		before, _ := r.before.(*batchv1.Job)
-		if digest := after.Annotations[v1alpha2.DigestAnnotation]; isOperator(r.actor) && isStep(after) && before != nil && suspended(before) && !suspended(after) {
+		if digest := after.Annotations[v1alpha2.DigestAnnotation]; isOperator(r.actor) && isPrePromotion(after) && before != nil && suspended(before) && !suspended(after) {
 			if !o.archive.started[startID{digest, v1alpha2.SwitchPromote}] && !o.archive.started[startID{digest, v1alpha2.SwitchBreakGlass}] {
 				o.sim.violate("I22", "step %s starts without a record", after.Name)
 			}

@@ -132,7 +132,7 @@ func (o *oracle) stepsOf(digest string) []v1alpha2.PrePromotionJob {
 		return nil
 	}
 	if content := o.contents[digest]; content != nil && len(content.Hooks) == 0 {
-		isOptional := func(step v1alpha2.PrePromotionJob) bool { return namesHook(step) && step.JobRef.Optional }
+		isOptional := func(job v1alpha2.PrePromotionJob) bool { return namesHook(job) && job.JobRef.Optional }
 		return slices.DeleteFunc(slices.Clone(spec.PrePromotionJobs), isOptional)
 	}
 	return spec.PrePromotionJobs

@@ -36,14 +36,14 @@ func (o *oracle) observeJob(r record) {
 		o.pinRunsNothing(j)
 		return
 	}
-	if r.before == nil && !isStep(j) && !isScheduled(j) {
+	if r.before == nil && !isPrePromotion(j) && !isScheduled(j) {
 		o.createdAt[j.UID] = r.version
 		o.checkStarts(r.actor, j)
 		if !suspended(j) {
 			o.sim.violate("I10", "Job %s can run before the status has its UID", j.Name)
 		}
 	}
-	if was, is := r.before.(*batchv1.Job); is && !isStep(j) && suspended(was) && !suspended(j) {
+	if was, is := r.before.(*batchv1.Job); is && !isPrePromotion(j) && suspended(was) && !suspended(j) {
 		o.checkStarts(r.actor, j)
 	}
 	switch {
@@ -51,7 +51,7 @@ func (o *oracle) observeJob(r record) {
 		if isOperator(r.actor) && !finished(j) {
 			o.sim.violate("I19", "the operator changes or deletes Job %s of a CronJob while it runs", j.Name)
 		}
-	case isStep(j):
+	case isPrePromotion(j):
 		o.observeStep(r, j)
 	case r.after == nil && !isOperator(r.actor):
 		delete(o.known, r.key.Name)
@@ -93,7 +93,7 @@ func (s *sim) jobsAtRest(rel *v1alpha2.Release) {
 		if isHook(j) {
 			continue // it belongs to Helm
 		}
-		if isStep(j) {
+		if isPrePromotion(j) {
 			s.stepAtRest(rel, j)
 			continue
 		}

@@ -149,16 +149,16 @@ func (o *oracle) votesCounted(actor string, rel *v1alpha2.Release, now *v1alpha2
 		return // This write only says that the rest of the status can be outdated.
 	}
 	for _, v := range now.Votes {
-		b, cast := o.votes[v.Slot]
+		b, cast := o.votes[v.Key]
 		switch {
 		case !v.Counted:
 			if cast && b.digest == c.Digest && !b.rejects && o.expired(b) {
 				o.sim.seen.add("expiries")
 			}
 		case !cast:
-			o.violateIfKnown("I6", "the vote in slot %s counts, but it was never cast, or was withdrawn", v.Slot)
+			o.violateIfKnown("I6", "the vote in slot %s counts, but it was never cast, or was withdrawn", v.Key)
 		case b.user != v.User || b.rejects != (v.Decision == "reject"):
-			o.violateIfKnown("I6", "the vote in slot %s counts as %s of %s, but %s cast it", v.Slot, v.Decision, v.User, b.user)
+			o.violateIfKnown("I6", "the vote in slot %s counts as %s of %s, but %s cast it", v.Key, v.Decision, v.User, b.user)
 		case b.rejects && o.revisions[b.digest] == c.RevisionHash: // a rejection stays with its revision
 		case b.digest != c.Digest:
 			o.violateIfKnown("I6", "the vote of %s counts for %s, but is for %s", v.User, c.Digest, b.digest)
@@ -196,7 +196,7 @@ func (o *oracle) votesExplained(rel *v1alpha2.Release, now *v1alpha2.ReleaseStat
 	for _, slot := range slotsOf(rel) {
 		explained := false
 		for _, v := range now.Votes {
-			explained = explained || v.Slot == slot && v.Why != ""
+			explained = explained || v.Key == slot && v.Message != ""
 		}
 		if !explained {
 			o.violateIfKnown("I16", "the status does not explain the vote in slot %s", slot)

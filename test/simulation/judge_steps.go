@@ -49,7 +49,7 @@ func (o *oracle) stepsRecorded(now *v1alpha2.ReleaseStatus) {
 
 // observeStep checks I20 for a write of the Job of a step.
 func (o *oracle) observeStep(r record, j *batchv1.Job) {
-	step := stepOf{j.Annotations[v1alpha2.DigestAnnotation], j.Labels[v1alpha2.StepLabel]}
+	step := stepOf{j.Annotations[v1alpha2.DigestAnnotation], j.Labels[v1alpha2.PrePromotionJobLabel]}
 	was, _ := r.before.(*batchv1.Job)
 	now, _ := r.after.(*batchv1.Job)
 	ran, runs := was != nil && !suspended(was) && !finished(was), now != nil && !suspended(now) && !finished(now)
@@ -90,21 +90,21 @@ func (o *oracle) stepStarts(actor string, step stepOf, j *batchv1.Job) {
 	if sw := rel.Status.Switch; sw != nil && sw.To.Digest == step.digest || o.promoted[step.digest] != nil {
 		s.violate("I20", "step %s of %s starts after its promotion", step.name, step.digest)
 	}
-	steps := o.stepsOf(step.digest)
-	i := slices.IndexFunc(steps, func(x v1alpha2.PrePromotionJob) bool { return x.Name == step.name })
+	jobs := o.stepsOf(step.digest)
+	i := slices.IndexFunc(jobs, func(x v1alpha2.PrePromotionJob) bool { return x.Name == step.name })
 	if i < 0 {
 		s.violate("I20", "step %s starts, but %s has no such step", step.name, step.digest)
 	}
-	if namesHook(steps[i]) {
+	if namesHook(jobs[i]) {
 		o.runsStoredHook(step.digest, j)
 	} else {
-		o.runsApprovedJob(step, steps[i].Job, j)
+		o.runsApprovedJob(step, jobs[i].Job, j)
 	}
 	if i == 0 {
 		return
 	}
-	if s.seen.add("second steps started"); o.succeededAt[stepOf{step.digest, steps[i-1].Name}] == 0 {
-		s.violate("I20", "step %s of %s starts before step %s has succeeded", step.name, step.digest, steps[i-1].Name)
+	if s.seen.add("second steps started"); o.succeededAt[stepOf{step.digest, jobs[i-1].Name}] == 0 {
+		s.violate("I20", "step %s of %s starts before step %s has succeeded", step.name, step.digest, jobs[i-1].Name)
 	}
 }
 
@@ -120,8 +120,8 @@ func (o *oracle) runsApprovedJob(step stepOf, job v1alpha2.JobSpec, j *batchv1.J
 
 // afterSteps reports whether all steps of a digest had succeeded at a version.
 func (o *oracle) afterSteps(digest string, version int64) bool {
-	return !slices.ContainsFunc(o.stepsOf(digest), func(step v1alpha2.PrePromotionJob) bool {
-		at := o.succeededAt[stepOf{digest, step.Name}]
+	return !slices.ContainsFunc(o.stepsOf(digest), func(job v1alpha2.PrePromotionJob) bool {
+		at := o.succeededAt[stepOf{digest, job.Name}]
 		return at == 0 || at > version
 	})
 }

@@ -87,13 +87,13 @@ func (o *oracle) undo(actor string, sw *v1alpha2.SwitchStatus, c *commitment) {
 		o.sim.violate("I11", "epoch %d undoes a rollback of %s for the second time", c.epoch, c.to.Digest)
 	case c.at.Sub(back.at) > undoFor:
 		o.sim.violate("I1", "epoch %d undoes a rollback after %s", c.epoch, c.at.Sub(back.at))
-	case asked.value != c.to.Digest || asked.user == argocd.name || asked.user != sw.AskedBy && asked.user != intruder:
-		o.sim.violate("I1", "epoch %d undoes a rollback for %q, but the request is %+v", c.epoch, sw.AskedBy, asked)
+	case asked.value != c.to.Digest || asked.user == argocd.name || asked.user != sw.RequestedBy && asked.user != intruder:
+		o.sim.violate("I1", "epoch %d undoes a rollback for %q, but the request is %+v", c.epoch, sw.RequestedBy, asked)
 	}
 	hasRules := len(question{policies: o.policiesSeen(actor)}.demanding()) > 0
 	needsOtherPerson := hasRules || back.requested || back.of.reason == v1alpha2.SwitchBreakGlass
-	if needsOtherPerson && (back.of.authors[sw.AskedBy] || slices.Contains(back.of.to.Authors, sw.AskedBy)) {
-		o.sim.violate("I1", "epoch %d undoes a rollback for the author %s", c.epoch, sw.AskedBy)
+	if needsOtherPerson && (back.of.authors[sw.RequestedBy] || slices.Contains(back.of.to.Authors, sw.RequestedBy)) {
+		o.sim.violate("I1", "epoch %d undoes a rollback for the author %s", c.epoch, sw.RequestedBy)
 	}
 	if back.vetoedBy != "" {
 		o.sim.violate("I1", "epoch %d undoes a rollback after a veto of %s", c.epoch, back.vetoedBy)

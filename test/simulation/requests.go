@@ -68,7 +68,7 @@ func (o *oracle) requested(actor string, before, after *v1alpha2.Release) {
 	}
 }
 
-// requestedBy checks that the user in status.switch.askedBy requested this rollback, or the abort of the
+// requestedBy checks that the user in status.switch.requestedBy requested this rollback, or the abort of the
 // current promotion.
 func (o *oracle) requestedBy(rel *v1alpha2.Release, sw *v1alpha2.SwitchStatus) {
 	from := ""
@@ -92,10 +92,10 @@ func (o *oracle) requestedBy(rel *v1alpha2.Release, sw *v1alpha2.SwitchStatus) {
 	o.sim.seen.add("requested rollbacks")
 	back, abort := o.asked[v1alpha2.RollbackAnnotation], o.asked[v1alpha2.AbortAnnotation]
 	if back.user == intruder {
-		back.user = sw.AskedBy
+		back.user = sw.RequestedBy
 	}
-	if back != (ask{sw.AskedBy, from}) && !(abort.user == sw.AskedBy && o.names(abort, rel.Status.Candidate)) {
-		o.violateIfKnown("I1", "epoch %d rolls back %s as requested by %s, but the requests are %+v and %+v", sw.Epoch, from, sw.AskedBy, back, abort)
+	if back != (ask{sw.RequestedBy, from}) && !(abort.user == sw.RequestedBy && o.names(abort, rel.Status.Candidate)) {
+		o.violateIfKnown("I1", "epoch %d rolls back %s as requested by %s, but the requests are %+v and %+v", sw.Epoch, from, sw.RequestedBy, back, abort)
 	}
 }
 

@@ -110,11 +110,11 @@ func (o *oracle) restartRequested(was, now *v1alpha2.ReleaseStatus) {
 		return
 	}
 	asked := o.asked[v1alpha2.RestartAnnotation]
-	named := asked.user == r.AskedBy || asked.user == intruder
+	named := asked.user == r.RequestedBy || asked.user == intruder
 	sw := now.Switch
 	switch {
 	case !named || asked.value != fmt.Sprintf("%s/%d", now.Active.Digest, r.Number):
-		o.violateIfKnown("I2", "the Pods of %s are restarted as requested by %s with number %d, but the request is %+v", now.Active.Digest, r.AskedBy, r.Number, asked)
+		o.violateIfKnown("I2", "the Pods of %s are restarted as requested by %s with number %d, but the request is %+v", now.Active.Digest, r.RequestedBy, r.Number, asked)
 	case had.LastNumber() >= r.Number:
 		o.sim.violate("I2", "the Pods of %s are restarted with number %d after number %d", now.Active.Digest, r.Number, had.LastNumber())
 	case was.Active == nil || was.Active.Digest != now.Active.Digest || sw.SettleTime == nil && sw.CancelTime == nil:

@@ -158,8 +158,8 @@ func releaseLine(o *v1alpha2.Release) string {
 	for _, c := range st.Checks {
 		out += fmt.Sprintf(" %s:%s/%d", c.Name, c.State, c.Failures)
 	}
-	for _, step := range st.PrePromotionJobs {
-		out += fmt.Sprintf(" step %s of %.12s:%s", step.Name, step.Digest, step.State)
+	for _, job := range st.PrePromotionJobs {
+		out += fmt.Sprintf(" step %s of %.12s:%s", job.Name, job.Digest, job.State)
 	}
 	if c := st.Candidate; c != nil {
 		out += fmt.Sprintf(" candidate %d %s %.12s %s ready %t tested %t on %d approvals %s", c.RevisionNumber, c.Color, c.Digest, c.Size, c.ReadyTime != nil, c.TestTime != nil, c.TestedReplicas, st.Approvals)

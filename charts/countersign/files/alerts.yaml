@@ -14,7 +14,7 @@
     - alert: CountersignServingFails
       expr: |
         max by (namespace, name, reason) (countersign_release_stalled{reason=~"RollbackDelayed|RollbackImpossible|Irreversible|Unavailable"}) == 1
-          or max by (namespace, name, reason) (countersign_release_stalled{reason="WriteRefused"}) == 1
+          or max by (namespace, name, reason) (countersign_release_stalled{reason="WriteDenied"}) == 1
             and on (namespace, name) countersign_release_phase{phase="RollingBack"}
       for: 1m
       labels:

@@ -59,6 +59,86 @@ spec:
               new Release with this name takes them over, also if the application was removed in between.
             type: object
             x-kubernetes-preserve-unknown-fields: true
+          denyRules:
+            description: |-
+              denyRules lists the ApprovalPolicies that deny unmanaged workloads. A Pod without a Release
+              needs an exception in each.
+            items:
+              description: WorkloadRule is the unmanagedWorkloads of one ApprovalPolicy,
+                as the admission policies read it.
+              properties:
+                except:
+                  description: except lists its exceptions.
+                  items:
+                    description: |-
+                      WorkloadException describes Pods that may run without a Release. It lists their contents, because
+                      authors choose the names, labels and owners of a Pod. It must list everything in all containers.
+                    properties:
+                      commands:
+                        description: |-
+                          commands lists the allowed commands of containers, probes and hooks. Join command and args with
+                          spaces. By default, containers run only the command of their image. The wildcard * allows all.
+                        items:
+                          maxLength: 2048
+                          type: string
+                        maxItems: 16
+                        type: array
+                        x-kubernetes-list-type: set
+                      env:
+                        description: |-
+                          env lists the names of the allowed environment variables. Authors choose their values. By
+                          default, there are none. The wildcard * allows all, and also envFrom.
+                        items:
+                          maxLength: 128
+                          type: string
+                        maxItems: 64
+                        type: array
+                        x-kubernetes-list-type: set
+                      images:
+                        description: images lists the allowed images as the Pod names
+                          them, each with a digest (postgres@sha256:...).
+                        items:
+                          maxLength: 512
+                          type: string
+                          x-kubernetes-validations:
+                          - message: 'name the image by digest, because a tag can
+                              move: write IMAGE@sha256:DIGEST'
+                            rule: self.contains('@sha256:')
+                        maxItems: 16
+                        minItems: 1
+                        type: array
+                        x-kubernetes-list-type: set
+                      name:
+                        description: name identifies the exception in messages.
+                        maxLength: 63
+                        minLength: 1
+                        type: string
+                      paths:
+                        description: |-
+                          paths lists the allowed values of mountPath and workingDir. Authors choose the volumes. By default,
+                          containers mount only the token of their ServiceAccount. The wildcard * allows all.
+                        items:
+                          maxLength: 256
+                          type: string
+                        maxItems: 32
+                        type: array
+                        x-kubernetes-list-type: set
+                    required:
+                    - images
+                    - name
+                    type: object
+                  maxItems: 16
+                  type: array
+                  x-kubernetes-list-type: atomic
+                policy:
+                  description: policy is the name of the ApprovalPolicy.
+                  type: string
+              required:
+              - policy
+              type: object
+            maxItems: 16
+            type: array
+            x-kubernetes-list-type: atomic
           inspected:
             description: |-
               inspected is true when the operator has found no planted object in the namespace. It
@@ -142,86 +222,6 @@ spec:
             maxProperties: 2048
             type: object
             x-kubernetes-map-type: atomic
-          refusals:
-            description: |-
-              refusals lists the ApprovalPolicies that deny unmanaged workloads. A Pod without a Release
-              needs an exception in each.
-            items:
-              description: WorkloadRule is the unmanagedWorkloads of one ApprovalPolicy,
-                as the admission policies read it.
-              properties:
-                except:
-                  description: except lists its exceptions.
-                  items:
-                    description: |-
-                      WorkloadException describes Pods that may run without a Release. It lists their contents, because
-                      authors choose the names, labels and owners of a Pod. It must list everything in all containers.
-                    properties:
-                      commands:
-                        description: |-
-                          commands lists the allowed commands of containers, probes and hooks. Join command and args with
-                          spaces. By default, containers run only the command of their image. The wildcard * allows all.
-                        items:
-                          maxLength: 2048
-                          type: string
-                        maxItems: 16
-                        type: array
-                        x-kubernetes-list-type: set
-                      env:
-                        description: |-
-                          env lists the names of the allowed environment variables. Authors choose their values. By
-                          default, there are none. The wildcard * allows all, and also envFrom.
-                        items:
-                          maxLength: 128
-                          type: string
-                        maxItems: 64
-                        type: array
-                        x-kubernetes-list-type: set
-                      images:
-                        description: images lists the allowed images as the Pod names
-                          them, each with a digest (postgres@sha256:...).
-                        items:
-                          maxLength: 512
-                          type: string
-                          x-kubernetes-validations:
-                          - message: 'name the image by digest, because a tag can
-                              move: write IMAGE@sha256:DIGEST'
-                            rule: self.contains('@sha256:')
-                        maxItems: 16
-                        minItems: 1
-                        type: array
-                        x-kubernetes-list-type: set
-                      name:
-                        description: name identifies the exception in messages.
-                        maxLength: 63
-                        minLength: 1
-                        type: string
-                      paths:
-                        description: |-
-                          paths lists the allowed values of mountPath and workingDir. Authors choose the volumes. By default,
-                          containers mount only the token of their ServiceAccount. The wildcard * allows all.
-                        items:
-                          maxLength: 256
-                          type: string
-                        maxItems: 32
-                        type: array
-                        x-kubernetes-list-type: set
-                    required:
-                    - images
-                    - name
-                    type: object
-                  maxItems: 16
-                  type: array
-                  x-kubernetes-list-type: atomic
-                policy:
-                  description: policy is the name of the ApprovalPolicy.
-                  type: string
-              required:
-              - policy
-              type: object
-            maxItems: 16
-            type: array
-            x-kubernetes-list-type: atomic
           releases:
             additionalProperties:
               type: boolean

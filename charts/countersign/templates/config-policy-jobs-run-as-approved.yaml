@@ -112,7 +112,7 @@ spec:
       variables.harmless
   - name: ofCronJob
     expression: "'countersign.dev/cronjob' in (oldObject != null ? variables.oldLabels : variables.newLabels)"
-  # A scheduled run. Its Pods cannot pass for those of a color, check or step.
+  # A scheduled run. Its Pods cannot pass for those of a color, check or pre-promotion Job.
   - name: scheduled
     expression: >-
       request.operation == 'CREATE' &&

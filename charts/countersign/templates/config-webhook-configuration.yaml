@@ -56,7 +56,7 @@ webhooks:
     scope: Namespaced
 # The same webhook, for rollbacks and deleted Releases. It records who requests a rollback. If it does
 # not answer, the admission policies alone decide. A request that changes more also matches the entry
-# above, which then refuses it.
+# above, which then denies it.
 - name: emergencies.countersign.dev
   admissionReviewVersions: [v1]
   clientConfig:
@@ -164,7 +164,7 @@ webhooks:
     resources: [deployments]
     scope: Namespaced
 # This webhook records who changes ConfigMaps and Secrets, in namespaces with the label below. It
-# refuses nothing. If it does not answer, the API server accepts the change, and the author is unknown.
+# denies nothing. If it does not answer, the API server accepts the change, and the author is unknown.
 - name: config-authors.countersign.dev
   admissionReviewVersions: [v1]
   clientConfig:
@@ -196,7 +196,7 @@ webhooks:
     resources: [configmaps, secrets]
     scope: Namespaced
 # The admission policies allow users with the verb restore to create the objects of a Release from a backup. This
-# webhook refuses programs that no ApprovalPolicy names, and objects of a Release with an active revision.
+# webhook denies automation that no ApprovalPolicy names, and objects of a Release with an active revision.
 - name: backups.countersign.dev
   admissionReviewVersions: [v1]
   clientConfig:
@@ -235,7 +235,7 @@ webhooks:
     scope: Namespaced
 # This webhook restores what the operator wrote to a Service, so that people can apply its manifest. It also holds back the
 # selector of a Service that somebody creates again. If it does not answer, the policies only-releases-route-traffic and
-# no-foreign-endpoints refuse such a write. For the operator, it gives up the ownership of the changed fields.
+# no-foreign-endpoints deny such a write. For the operator, it gives up the ownership of the changed fields.
 - name: services.countersign.dev
   admissionReviewVersions: [v1]
   clientConfig:
@@ -374,7 +374,7 @@ webhooks:
     resources: [poddisruptionbudgets]
     scope: Namespaced
 # This webhook warns if somebody deletes what the active or the previous revision needs to start a Pod, or the template
-# of Pods that keep running. It can also record who deletes an optional workload. It refuses nothing.
+# of Pods that keep running. It can also record who deletes an optional workload. It denies nothing.
 - name: deletions.countersign.dev
   admissionReviewVersions: [v1]
   clientConfig:
@@ -413,7 +413,7 @@ webhooks:
     operations: [DELETE]
     resources: [deployments, cronjobs]
     scope: Namespaced
-# This webhook records who creates a hook Job, and keeps it from starting Pods if a step names it. If it does not answer, the hook
+# This webhook records who creates a hook Job, and keeps it from starting Pods if a jobRef names it. If it does not answer, the hook
 # runs, and the status of the Release reports that.
 - name: hooks.countersign.dev
   admissionReviewVersions: [v1]
@@ -490,7 +490,7 @@ webhooks:
     resources: [jobs]
     scope: Namespaced
 # This webhook removes injected containers from the Pod that only shows which images some tags stand for. If it does not answer,
-# pods-run-as-approved refuses such containers.
+# pods-run-as-approved denies such containers.
 - name: pins.countersign.dev
   admissionReviewVersions: [v1]
   clientConfig:
@@ -521,7 +521,7 @@ webhooks:
     resources: [pods]
     scope: Namespaced
 # This webhook warns about workloads that belong to no Release. It comes last, so that it sees the label
-# countersign.dev/template-of. It refuses only a change that would end running Pods without a replacement.
+# countersign.dev/template-of. It denies only a change that would end running Pods without a replacement.
 - name: unmanaged-workloads.countersign.dev
   admissionReviewVersions: [v1]
   clientConfig:

@@ -18,8 +18,8 @@ import (
 const (
 	maxServices  = 32
 	maxWorkloads = 80
-	maxSteps     = 8
-	// maxEntryName is the limit for the name of a step or a check.
+	maxJobs      = 8
+	// maxEntryName is the limit for the name of a pre-promotion Job or a check.
 	maxEntryName = 40
 )
 
@@ -76,8 +76,8 @@ func (d *draft) addList(field string, limit int, entries []entry) {
 	}
 }
 
-// newStepEntry returns a step, and adds its name to the names that are taken.
-func (d *draft) newStepEntry(object Object, reference string, taken map[string]bool) entry {
+// newJobEntry returns a pre-promotion Job, and adds its name to the names that are taken.
+func (d *draft) newJobEntry(object Object, reference string, taken map[string]bool) entry {
 	short := d.shortenName(reference)
 	name := short
 	for number := 2; taken[name]; number++ {

@@ -66,7 +66,7 @@ func Write(manifests Manifests, options Options) (string, error) {
 
 	a.addWorkloads()
 	a.addServices()
-	a.addSteps()
+	a.addPrePromotionJobs()
 	a.addChecks(options.Required)
 	a.nameUnmanagedWorkloads()
 	return a.printRelease(cmp.Or(options.Name, manifests.releaseName(), toLabel(a.baseName, v1alpha2.MaxName))), nil
@@ -255,7 +255,7 @@ func (a *application) newServiceEntry(service *corev1.Service, target *appsv1.De
 	return e
 }
 
-// nameUnmanagedWorkloads names the workloads that no Release can list. addSteps names the Jobs.
+// nameUnmanagedWorkloads names the workloads that no Release can list. addPrePromotionJobs names the Jobs.
 func (a *application) nameUnmanagedWorkloads() {
 	for _, object := range a.manifests {
 		if hook.TimeOf(object) == hook.AtOtherEvents {

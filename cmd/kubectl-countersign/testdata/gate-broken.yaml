@@ -225,17 +225,17 @@ status:
   - counted: true
     decision: approve
     rule: shop/qa
-    slot: alice
+    key: alice
     time: "2026-12-27T10:39:42Z"
     user: alice@example.com
-    why: it counts for shop/qa
+    message: it counts for shop/qa
   - counted: true
     decision: approve
     rule: shop/security
-    slot: bob
+    key: bob
     time: "2026-12-27T10:39:44Z"
     user: bob@example.com
-    why: it counts for shop/security
+    message: it counts for shop/security
   waitingFor: the gate to be fixed (GateBroken)
   writes: 19
 ---

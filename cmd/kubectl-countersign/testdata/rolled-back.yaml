@@ -171,7 +171,7 @@ status:
     type: Stalled
   epoch: 3
   history:
-  - askedBy: dev@example.com
+  - requestedBy: dev@example.com
     color: blue
     digest: sha256:38e560692f347efb39df2e879766c11fa98f460a80420c290c32b65bae551b95
     epoch: 3
@@ -241,7 +241,7 @@ status:
     reinstateDeadline: "2026-12-28T10:39:48Z"
   selector: countersign.dev/release=shop,countersign.dev/color=blue
   switch:
-    askedBy: dev@example.com
+    requestedBy: dev@example.com
     epoch: 3
     from: green
     message: dev@example.com requested a rollback
@@ -278,17 +278,17 @@ status:
   - counted: true
     decision: approve
     rule: shop/qa
-    slot: alice
+    key: alice
     time: "2026-12-27T10:39:42Z"
     user: alice@example.com
-    why: it counts for shop/qa
+    message: it counts for shop/qa
   - counted: true
     decision: approve
     rule: shop/security
-    slot: bob
+    key: bob
     time: "2026-12-27T10:39:44Z"
     user: bob@example.com
-    why: it counts for shop/security
+    message: it counts for shop/security
   waitingFor: a new version (rolled back)
   writes: 26
 ---

@@ -225,19 +225,19 @@ status:
   - counted: true
     decision: approve
     rule: shop/qa
-    slot: alice
+    key: alice
     time: "2026-12-27T10:39:42Z"
     user: alice@example.com
-    why: it counts for shop/qa
+    message: it counts for shop/qa
   - counted: true
     decision: reject
     rejects: true
     vetoReason: the image has a known hole
     rule: shop/security
-    slot: bob
+    key: bob
     time: "2026-12-27T10:39:42Z"
     user: bob@example.com
-    why: it blocks the candidate; it counts until the user withdraws it or the release
+    message: it blocks the candidate; it counts until the user withdraws it or the release
       changes
   waitingFor: a new version, or bob@example.com to withdraw the veto
   writes: 14

@@ -79,9 +79,9 @@ votes:
 - comment: CHG-481, tested on stage
   counted: true
   decision: approve
+  key: alice
+  message: it counts for shop/qa
   rule: shop/qa
-  slot: alice
   time: "2026-12-27T10:39:40Z"
   user: alice@example.com
-  why: it counts for shop/qa
 waitingFor: 1 approval from security

@@ -217,16 +217,16 @@ status:
   - counted: true
     decision: approve
     rule: shop/qa
-    slot: alice
+    key: alice
     time: "2026-12-27T10:39:40Z"
     user: alice@example.com
-    why: it counts for shop/qa
+    message: it counts for shop/qa
   - counted: false
     decision: approve
-    slot: bob
+    key: bob
     time: "2026-12-27T10:39:36Z"
     user: bob@example.com
-    why: The vote helped to promote the active revision (epoch 1). The current candidate
+    message: The vote helped to promote the active revision (epoch 1). The current candidate
       needs new votes
   waitingFor: 1 approval from security
   writes: 11

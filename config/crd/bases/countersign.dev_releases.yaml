@@ -1784,9 +1784,6 @@ spec:
                     description: restart is the last request to restart the Pods.
                       Unset if there was none.
                     properties:
-                      askedBy:
-                        description: askedBy is the user who requested the restart.
-                        type: string
                       cancelTime:
                         description: |-
                           cancelTime is when the restart was canceled, because traffic was switched
@@ -1808,6 +1805,9 @@ spec:
                         description: requestTime is when the operator recorded the
                           request, before it replaced any Pod.
                         format: date-time
+                        type: string
+                      requestedBy:
+                        description: requestedBy is the user who requested the restart.
                         type: string
                       workload:
                         description: workload is the only workload that restarts,
@@ -2102,11 +2102,6 @@ spec:
                       items:
                         type: string
                       type: array
-                    askedBy:
-                      description: |-
-                        askedBy is the user who requested a rollback or reinstatement with an annotation, or who
-                        confirmed a restore. Unset without such a request, and if the webhook did not see the user.
-                      type: string
                     authors:
                       description: authors names the first authors of a promoted revision.
                         Unset for other switches.
@@ -2166,7 +2161,7 @@ spec:
                       type: string
                     reason:
                       description: 'reason is why traffic moved: Promote, BreakGlass,
-                        Undo, Restore, Rollback, Repair or Join.'
+                        Reinstate, Restore, Rollback, Repair or Join.'
                       type: string
                     rejectedBy:
                       description: rejectedBy lists the approvers who rejected a promoted
@@ -2174,6 +2169,11 @@ spec:
                       items:
                         type: string
                       type: array
+                    requestedBy:
+                      description: |-
+                        requestedBy is the user who requested a rollback or reinstatement with an annotation, or who
+                        confirmed a restore. Unset without such a request, and if the webhook did not see the user.
+                      type: string
                     time:
                       description: time is when all Services selected the color.
                       format: date-time
@@ -2402,9 +2402,6 @@ spec:
                     description: restart is the last request to restart the Pods.
                       Unset if there was none.
                     properties:
-                      askedBy:
-                        description: askedBy is the user who requested the restart.
-                        type: string
                       cancelTime:
                         description: |-
                           cancelTime is when the restart was canceled, because traffic was switched
@@ -2426,6 +2423,9 @@ spec:
                         description: requestTime is when the operator recorded the
                           request, before it replaced any Pod.
                         format: date-time
+                        type: string
+                      requestedBy:
+                        description: requestedBy is the user who requested the restart.
                         type: string
                       workload:
                         description: workload is the only workload that restarts,
@@ -2541,10 +2541,6 @@ spec:
                   rolledBack is the revision that the last rollback replaced. Unset after the next
                   promotion.
                 properties:
-                  askedBy:
-                    description: askedBy is the user whose reinstate request is in
-                      progress. Unset if there is none.
-                    type: string
                   color:
                     description: color is the color that runs the revision.
                     type: string
@@ -2592,13 +2588,14 @@ spec:
                       countersign.dev/reinstate. Unset if that is not possible.
                     format: date-time
                     type: string
+                  requestedBy:
+                    description: requestedBy is the user whose reinstate request is
+                      in progress. Unset if there is none.
+                    type: string
                   restart:
                     description: restart is the last request to restart the Pods.
                       Unset if there was none.
                     properties:
-                      askedBy:
-                        description: askedBy is the user who requested the restart.
-                        type: string
                       cancelTime:
                         description: |-
                           cancelTime is when the restart was canceled, because traffic was switched
@@ -2620,6 +2617,9 @@ spec:
                         description: requestTime is when the operator recorded the
                           request, before it replaced any Pod.
                         format: date-time
+                        type: string
+                      requestedBy:
+                        description: requestedBy is the user who requested the restart.
                         type: string
                       workload:
                         description: workload is the only workload that restarts,
@@ -2700,13 +2700,16 @@ spec:
                     decision:
                       description: decision is approve or reject.
                       type: string
+                    key:
+                      description: key is the part of the annotation key after the
+                        slash, such as alice.
+                      type: string
+                    message:
+                      description: message explains why the vote counts or not.
+                      type: string
                     rule:
                       description: rule is the rule under which the approval counts,
                         as POLICY/RULE.
-                      type: string
-                    slot:
-                      description: slot is the part of the annotation key after the
-                        slash.
                       type: string
                     time:
                       description: time is when the user voted.
@@ -2721,9 +2724,6 @@ spec:
                       description: vetoReason is the comment on a valid rejection
                         of the candidate, also if its user has no veto. Unset for
                         other votes.
-                      type: string
-                    why:
-                      description: why explains why the vote counts or not.
                       type: string
                   type: object
                 type: array

@@ -81,13 +81,13 @@ type Actor struct {
 // one depends on, Do returns that error at the end. rel must have the committed status.
 //
 //guard:i14
-func (a *Actor) Do(ctx context.Context, rel *v1alpha2.Release, actions []effect.Action) (refused error) {
+func (a *Actor) Do(ctx context.Context, rel *v1alpha2.Release, actions []effect.Action) (denied error) {
 	for i, action := range actions {
 		err := a.doAction(WithReason(ctx, action.Why()), rel, action)
 		a.disownWritten(WithReason(ctx, effect.DisownFields{}.Why()), rel.Namespace)
 		switch {
-		case IsRefused(err) && isIndependent(action):
-			refused = cmp.Or(refused, err)
+		case IsDenied(err) && isIndependent(action):
+			denied = cmp.Or(denied, err)
 		case apierrors.IsConflict(err) || IsOutdated(err):
 			return err
 		case err != nil:
@@ -95,7 +95,7 @@ func (a *Actor) Do(ctx context.Context, rel *v1alpha2.Release, actions []effect.
 			return err
 		}
 	}
-	return refused
+	return denied
 }
 
 // isIndependent reports whether no later action of a decision relies on this one.
@@ -111,8 +111,8 @@ func isIndependent(action effect.Action) bool {
 	return false
 }
 
-// IsRefused reports whether the API server will reject a write until the cause is fixed.
-func IsRefused(err error) bool {
+// IsDenied reports whether the API server will reject a write until the cause is fixed.
+func IsDenied(err error) bool {
 	if apierrors.HasStatusCause(err, corev1.NamespaceTerminatingCause) {
 		return false
 	}

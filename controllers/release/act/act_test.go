@@ -486,7 +486,7 @@ func TestRefusedControllerRevisionDoesNotStopTheDeployment(t *testing.T) {
 	c := newCluster(t)
 	c.refuse = apierrors.NewForbidden(schema.GroupResource{}, "", errors.New("another policy"))
 	err := c.carry(release(), effect.StoreRevision{Stored: &revision.Stored{Digest: "1", Content: "{}"}}, effect.ApplyDeployment{Slot: greenSlot}, effect.RoutePreview{Service: "shop", Preview: "late"})
-	if !act.IsRefused(err) || !slices.Equal(c.writes, []string{"create shop.countersign-revision-1", "create shop-green"}) {
+	if !act.IsDenied(err) || !slices.Equal(c.writes, []string{"create shop.countersign-revision-1", "create shop-green"}) {
 		t.Errorf("it wrote %v, and returned %v", c.writes, err)
 	}
 }

@@ -86,7 +86,7 @@ func (a *Actor) rehearse(ctx context.Context, w *instanceWrite) (inherited *prop
 
 	harmless, err := w.metadata.WithoutEffect(world.StoredHash(w.slot, result), func(subset propagation.Metadata) (string, error) {
 		tried, err := a.send(ctx, w, &subset, true)
-		if IsRefused(err) {
+		if IsDenied(err) {
 			return "", nil
 		}
 		return world.StoredHash(w.slot, tried), err

@@ -194,7 +194,7 @@ func TestApprovedContentKeepsItsImageDigests(t *testing.T) {
 		for generation := range int64(2) {
 			write := apply(slot, generation, propagation.Metadata{})
 			c.admitWith(removeDigest)
-			if err := c.carry(release(), write); !act.IsRefused(err) || !strings.Contains(err.Error(), "removes the digest") {
+			if err := c.carry(release(), write); !act.IsDenied(err) || !strings.Contains(err.Error(), "removes the digest") {
 				c.Errorf("generation %d: got %v", generation, err)
 			}
 			if generation == 0 {

@@ -34,8 +34,8 @@ const (
 // jobStart is how many more seconds the Job of a check has, so that a slow start does not shorten its test.
 const jobStart = 300
 
-// stepEnd is how many seconds the kubelet has to report the timeout of a step, after the grace period of its Pod.
-const stepEnd = 10
+// timeoutReportSeconds is how many seconds the kubelet has to report the timeout of a pre-promotion Job, after the grace period of its Pod.
+const timeoutReportSeconds = 10
 
 // maxFailureRules is Kubernetes' limit for a podFailurePolicy.
 const maxFailureRules = 20
@@ -45,7 +45,7 @@ const istioConfig, istioWaits = "proxy.istio.io/config", `{"holdApplicationUntil
 
 const istioInjects = "sidecar.istio.io/inject"
 
-// createJob creates the suspended Job of a check or step.
+// createJob creates a suspended check Job or pre-promotion Job.
 //
 //guard:i20
 func (a *Actor) createJob(ctx context.Context, rel *v1alpha2.Release, c effect.CreateJob) error {
@@ -53,11 +53,12 @@ func (a *Actor) createJob(ctx context.Context, rel *v1alpha2.Release, c effect.C
 	if err != nil {
 		return err
 	}
-	if c.Step == "" {
+	if c.PrePromotionJob == "" {
 		asCheck(&job.Spec, c.Spec)
 	} else {
-		asStep(&job.Spec, c.Spec)
-		if job.OwnerReferences, err = a.ownersOfRelease(ctx, rel); err != nil { // a foreground deletion of the Release must not stop a step
+		asPrePromotionJob(&job.Spec, c.Spec)
+		// A foreground deletion of the Release must not stop a migration.
+		if job.OwnerReferences, err = a.ownersOfRelease(ctx, rel); err != nil {
 			return err
 		}
 	}
@@ -119,7 +120,7 @@ func (a *Actor) createWithInheritedLabels(ctx context.Context, rel *v1alpha2.Rel
 		}
 		inherited, err = inherited.WithoutEffect(withAll, func(subset propagation.Metadata) (string, error) {
 			spec, err := create(subset, client.DryRunAll, direct)
-			if IsRefused(err) {
+			if IsDenied(err) {
 				return "", nil
 			}
 			return spec, err
@@ -138,7 +139,7 @@ func (a *Actor) startJob(ctx context.Context, rel *v1alpha2.Release, s effect.St
 	return a.patch(ctx, job, Patch{}.Test(s.UID, "metadata", "uid").Test(true, "spec", "suspend").Set(false, "spec", "suspend"))
 }
 
-// jobOf returns what the Jobs of checks and steps have in common.
+// jobOf returns what check Jobs and pre-promotion Jobs have in common.
 //
 //guard:i8
 func jobOf(rel *v1alpha2.Release, c effect.CreateJob) (*batchv1.Job, error) {
@@ -166,8 +167,8 @@ func jobOf(rel *v1alpha2.Release, c effect.CreateJob) (*batchv1.Job, error) {
 		for i := range containers {
 			container := &containers[i]
 			container.Env = slices.Concat(environment, container.Env)
-			// The Pod of a step reports its last log lines, so the operator needs no right to read logs.
-			if c.Step != "" && (container.TerminationMessagePolicy == "" || c.HasDefaults) {
+			// The Pod of a pre-promotion Job reports its last log lines, so the operator needs no right to read logs.
+			if c.PrePromotionJob != "" && (container.TerminationMessagePolicy == "" || c.HasDefaults) {
 				container.TerminationMessagePolicy = corev1.TerminationMessageFallbackToLogsOnError
 			}
 		}
@@ -186,26 +187,26 @@ func jobOf(rel *v1alpha2.Release, c effect.CreateJob) (*batchv1.Job, error) {
 	}, nil
 }
 
-// asStep lets Kubernetes count the retries and the seconds of a step. A new Pod waits until the last one has terminated, so a
+// asPrePromotionJob lets Kubernetes count the retries and the seconds of a Job. A new Pod waits until the last one has terminated, so a
 // pre-promotion Job never runs twice concurrently.
 //
 //guard:i20
-func asStep(job *batchv1.JobSpec, step *v1alpha2.JobCheck) {
+func asPrePromotionJob(job *batchv1.JobSpec, spec *v1alpha2.JobCheck) {
 	pod := &job.Template.Spec
-	job.BackoffLimit = new(step.BackoffLimit)
+	job.BackoffLimit = new(spec.BackoffLimit)
 	job.PodReplacementPolicy = new(batchv1.Failed)
-	if pod.RestartPolicy == "" || step.BackoffLimit == 0 { // OnFailure would delete a failed Pod, which then looks like an eviction
+	if pod.RestartPolicy == "" || spec.BackoffLimit == 0 { // OnFailure would delete a failed Pod, which then looks like an eviction
 		pod.RestartPolicy = corev1.RestartPolicyNever
 	}
-	if step.TimeoutSeconds == 0 {
+	if spec.TimeoutSeconds == 0 {
 		return
 	}
-	job.ActiveDeadlineSeconds = new(int64(step.TimeoutSeconds))
+	job.ActiveDeadlineSeconds = new(int64(spec.TimeoutSeconds))
 	// At its deadline, a Job deletes its Pod with the logs. The deadline of the Pod keeps both, so it comes first.
-	if step.BackoffLimit == 0 {
+	if spec.BackoffLimit == 0 {
 		grace := cmp.Or(pod.TerminationGracePeriodSeconds, new(int64(corev1.DefaultTerminationGracePeriodSeconds)))
 		pod.ActiveDeadlineSeconds = job.ActiveDeadlineSeconds
-		job.ActiveDeadlineSeconds = new(*pod.ActiveDeadlineSeconds + *grace + stepEnd)
+		job.ActiveDeadlineSeconds = new(*pod.ActiveDeadlineSeconds + *grace + timeoutReportSeconds)
 	}
 }
 

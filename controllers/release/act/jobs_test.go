@@ -121,7 +121,7 @@ func TestDeleteJob(t *testing.T) {
 func TestJobOfAStep(t *testing.T) {
 	c, rel, check := newCluster(t), release(), createJob()
 	check.Spec.BackoffLimit, check.Spec.TimeoutSeconds = 0, 300
-	c.must(rel, effect.CreateJob{Name: "migrate", Task: world.Task{Step: "migrate"}, Spec: check.Spec, Images: []string{"test:1@sha256:0"}})
+	c.must(rel, effect.CreateJob{Name: "migrate", Task: world.Task{PrePromotionJob: "migrate"}, Spec: check.Spec, Images: []string{"test:1@sha256:0"}})
 	j := get[batchv1.Job](c, "migrate")
 	pod := j.Spec.Template.Spec
 	if !*j.Spec.Suspend || j.Spec.PodFailurePolicy != nil || *pod.ActiveDeadlineSeconds != 300 || *j.Spec.ActiveDeadlineSeconds <= 330 {
@@ -136,7 +136,7 @@ func TestAStepWithoutATimeoutHasNoDeadline(t *testing.T) {
 	for _, retries := range []int32{0, 2} {
 		c, spec := newCluster(t), createJob().Spec
 		spec.BackoffLimit = retries
-		c.must(release(), effect.CreateJob{Name: "migrate", Task: world.Task{Step: "migrate"}, Spec: spec})
+		c.must(release(), effect.CreateJob{Name: "migrate", Task: world.Task{PrePromotionJob: "migrate"}, Spec: spec})
 		if j := get[batchv1.Job](c, "migrate").Spec; j.ActiveDeadlineSeconds != nil || j.Template.Spec.ActiveDeadlineSeconds != nil || *j.BackoffLimit != retries {
 			t.Errorf("it is %+v", j)
 		}
@@ -155,7 +155,7 @@ func TestStartJobResumesOnlyTheJobInTheStatus(t *testing.T) {
 
 func TestJobsOmitLabelsWithAnEffect(t *testing.T) {
 	check := createJob()
-	step := effect.CreateJob{Name: check.Name, Task: world.Task{Step: "migrate"}, Spec: check.Spec}
+	step := effect.CreateJob{Name: check.Name, Task: world.Task{PrePromotionJob: "migrate"}, Spec: check.Spec}
 	rel := release()
 	rel.Labels = withOptions().Labels
 	for _, action := range []effect.Action{check, step, effect.CreatePinJob{Name: check.Name, Pod: pinnedTemplate().Spec}} {

@@ -56,7 +56,7 @@ func (a *Actor) deleteObject(ctx context.Context, rel *v1alpha2.Release, d effec
 	if d.ByScaling {
 		mark := merge{"metadata": map[string]any{"uid": d.UID, "annotations": map[string]string{corev1.PodDeletionCost: lowestCost}}}
 		// Admission denies the mark if the Pod mounts all its annotations, for example. The deletion then costs one more Pod.
-		if err := a.patch(ctx, blankObject(rel, d.Ref), mark); !IsRefused(err) {
+		if err := a.patch(ctx, blankObject(rel, d.Ref), mark); !IsDenied(err) {
 			return client.IgnoreNotFound(err)
 		}
 	}
@@ -95,7 +95,7 @@ func (a *Actor) markDependency(ctx context.Context, rel *v1alpha2.Release, m eff
 		}
 	}
 	err := a.patch(ctx, blankObject(rel, m.Ref), merge{"metadata": map[string]any{"uid": m.UID, "annotations": annotations}}, direct)
-	if IsRefused(err) {
+	if IsDenied(err) {
 		return nil
 	}
 	return client.IgnoreNotFound(err)

@@ -334,7 +334,7 @@ func trimMetadata(m metav1.Object) {
 		v1alpha2.ContentLabel,
 		v1alpha2.DeletableLabel,
 		v1alpha2.CheckLabel,
-		v1alpha2.StepLabel,
+		v1alpha2.PrePromotionJobLabel,
 		v1alpha2.PinLabel,
 		v1alpha2.UnusedLabel,
 		discoveryv1.LabelServiceName,
@@ -376,7 +376,7 @@ func pickKeys(from map[string]string, keys ...string) (picked map[string]string)
 }
 
 // ConfigKeys returns the keys of the ConfigMaps and Secrets that the operator copies for a Release, and those of
-// the hook Jobs that its steps name.
+// the hook Jobs that it references.
 func ConfigKeys(rel *v1alpha2.Release) []string {
 	if listed, found := rel.Annotations[outlineAnnotation]; found {
 		return strings.Fields(listed)

@@ -22,10 +22,10 @@ import (
 	"github.com/countersign/countersign/internal/workload/hook"
 )
 
-// AnyHookKey is among the ConfigKeys of each Release whose steps name a hook.
+// AnyHookKey is among the ConfigKeys of each Release that references a hook.
 const AnyHookKey = "AnyHook"
 
-// HookRefs returns the jobRefs of the steps of a Release. It also works for an outline.
+// HookRefs returns the jobRefs of a Release. It also works for an outline.
 func HookRefs(rel *v1alpha2.Release) (refs []*v1alpha2.HookRef) {
 	for _, key := range ConfigKeys(rel) {
 		if name, isJob := strings.CutPrefix(key, ConfigKey(v1alpha2.JobKind, "")); isJob {

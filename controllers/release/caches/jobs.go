@@ -50,7 +50,7 @@ func TestStateOf(p *corev1.Pod) (state TestState, since time.Time) {
 		}
 		return TestState(text), since
 	}
-	if isStep(p) && p.Status.Reason == deadlineExceeded {
+	if isPrePromotion(p) && p.Status.Reason == deadlineExceeded {
 		return TestStarted, since // A timeout is a result, which the Job reports.
 	}
 	if p.DeletionTimestamp != nil || p.Status.Reason != "" || hasCondition(p, corev1.DisruptionTarget) {
@@ -59,7 +59,7 @@ func TestStateOf(p *corev1.Pod) (state TestState, since time.Time) {
 
 	test := summarizeTestContainers(p)
 	noneRuns := test.runningSince.IsZero()
-	mayStopPod := !isStep(p) || noneRuns // nothing may stop the other containers of a step
+	mayStopPod := !isPrePromotion(p) || noneRuns // nothing may stop the other containers of a pre-promotion Job
 	notStarted := !test.somePassed && noneRuns
 	switch {
 	case test.someFailed && test.sidecarRemains && mayStopPod:
@@ -106,7 +106,7 @@ func summarizeTestContainers(p *corev1.Pod) (test testContainers) {
 			test.runningSince = slices.MaxFunc([]time.Time{test.runningSince, state.Running.StartedAt.Time}, time.Time.Compare)
 		case ended == nil:
 			test.someWait = true
-		case !isStep(p) && slices.Contains(jobrun.InconclusiveExitCodes(), ended.ExitCode):
+		case !isPrePromotion(p) && slices.Contains(jobrun.InconclusiveExitCodes(), ended.ExitCode):
 			test.someWait = true
 		case ended.ExitCode == 0:
 			test.somePassed = true
@@ -125,9 +125,9 @@ func hasCondition(p *corev1.Pod, kind corev1.PodConditionType) bool {
 	})
 }
 
-// encodeTest returns the value of testKey. It is empty unless the Pod belongs to a check or a step.
+// encodeTest returns the value of testKey. It is empty unless the Pod belongs to a check or a pre-promotion Job.
 func encodeTest(p *corev1.Pod) string {
-	if p.Labels[v1alpha2.CheckLabel] == "" && !isStep(p) {
+	if p.Labels[v1alpha2.CheckLabel] == "" && !isPrePromotion(p) {
 		return ""
 	}
 	state, since := TestStateOf(p)
@@ -137,7 +137,7 @@ func encodeTest(p *corev1.Pod) string {
 	return string(state) + " " + strconv.FormatInt(since.Unix(), 10)
 }
 
-func isStep(p *corev1.Pod) bool { return p.Labels[v1alpha2.StepLabel] != "" }
+func isPrePromotion(p *corev1.Pod) bool { return p.Labels[v1alpha2.PrePromotionJobLabel] != "" }
 
 const (
 	// logsKey is the annotation of a cached Pod that has the result of Logs.
@@ -146,14 +146,14 @@ const (
 	maxLogBytes = 480
 )
 
-// Logs returns the last lines that a failed container of a step wrote, in one line. It is empty for other Pods.
+// Logs returns the last lines that a failed container of a pre-promotion Job wrote, in one line. It is empty for other Pods.
 func Logs(p *corev1.Pod) string {
 	if isFromCache(p) {
 		return p.Annotations[logsKey]
 	}
 	for _, s := range slices.Concat(p.Status.InitContainerStatuses, p.Status.ContainerStatuses) {
 		ended := cmp.Or(s.State.Terminated, s.LastTerminationState.Terminated)
-		if !isStep(p) || ended == nil || ended.ExitCode == 0 || ended.Message == "" {
+		if !isPrePromotion(p) || ended == nil || ended.ExitCode == 0 || ended.Message == "" {
 			continue
 		}
 		lines := strings.ReplaceAll(strings.TrimSpace(ended.Message), "\n", " | ")

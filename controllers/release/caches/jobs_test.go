@@ -25,7 +25,7 @@ func TestStateOfATest(t *testing.T) {
 	}
 	const test, sidecar = 0, 1
 	step := func(p *pod) {
-		p.Labels = map[string]string{v1alpha2.ReleaseLabel: "shop", v1alpha2.StepLabel: "migrate"}
+		p.Labels = map[string]string{v1alpha2.ReleaseLabel: "shop", v1alpha2.PrePromotionJobLabel: "migrate"}
 	}
 	for name, tc := range map[string]struct {
 		changes []func(*pod)

@@ -205,7 +205,7 @@ func Trouble(p *corev1.Pod) string {
 	if isFromCache(p) {
 		return p.Annotations[troubleKey]
 	}
-	if isStep(p) && p.Status.Reason == batchv1.JobReasonDeadlineExceeded {
+	if isPrePromotion(p) && p.Status.Reason == batchv1.JobReasonDeadlineExceeded {
 		return fmt.Sprintf("it did not finish within job.timeoutSeconds (kubectl logs %s -n %s)", p.Name, p.Namespace)
 	}
 	for _, c := range p.Status.Conditions {
@@ -214,7 +214,7 @@ func Trouble(p *corev1.Pod) string {
 			return fmt.Sprintf("its Pod %s cannot be scheduled (%s)", p.Name, shortenToLine(cause, 160))
 		}
 		wasEvictedFromNode := c.Type == corev1.DisruptionTarget && c.Reason == "DeletionByTaintManager"
-		if wasEvictedFromNode && isStep(p) {
+		if wasEvictedFromNode && isPrePromotion(p) {
 			return fmt.Sprintf("its Pod was evicted, but may still run on node %s. "+
 				"The operator waits until that node returns or is deleted", p.Spec.NodeName)
 		}
@@ -233,7 +233,7 @@ func Trouble(p *corev1.Pod) string {
 			return fmt.Sprintf("the readiness probe of its container %s failed (Pod %s)", s.Name, p.Name)
 		case crashed && ended.Reason == reasonOOMKilled:
 			return fmt.Sprintf("its container %s was OOMKilled (%s)", s.Name, whereToFindLogs(p, s.Name))
-		case crashed && ended.Message != "" && !isStep(p): // the message of a step contains its logs
+		case crashed && ended.Message != "" && !isPrePromotion(p): // that Pod's message contains its logs
 			return fmt.Sprintf("its container %s exited with code %d and the message %q",
 				s.Name, ended.ExitCode, shortenToLine(ended.Message, 160))
 		case crashed:
@@ -249,7 +249,7 @@ func Trouble(p *corev1.Pod) string {
 	return ""
 }
 
-// whereToFindLogs has a command only for the Pod of a check or step, which stays when it fails. Other Pods terminate with
+// whereToFindLogs has a command only for the Pod of a check or pre-promotion Job, which stays when it fails. Other Pods terminate with
 // their revision, but the message stays in the status. People then need the name for their log system.
 func whereToFindLogs(p *corev1.Pod, container string) string {
 	if p.Labels[v1alpha2.JobLabel] == "" {

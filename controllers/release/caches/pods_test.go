@@ -74,7 +74,7 @@ func TestPodsOfALostNode(t *testing.T) {
 		"a step was evicted":       {[]corev1.PodCondition{containersReady, unready("ReadinessGatesNotReady"), evicted}, false, true},
 	} {
 		pod := &corev1.Pod{Spec: corev1.PodSpec{NodeName: "node-2", Containers: []corev1.Container{{}}}, Status: corev1.PodStatus{Conditions: c.conditions}}
-		pod.Labels = map[string]string{v1alpha2.StepLabel: "migrate"}
+		pod.Labels = map[string]string{v1alpha2.PrePromotionJobLabel: "migrate"}
 		TrimPod(pod)
 		if IsOnLostNode(pod) != c.isLost || strings.Contains(Trouble(pod), "node-2") != c.namesNode {
 			t.Errorf("%s: lost is %t, with the trouble %q", name, IsOnLostNode(pod), Trouble(pod))

@@ -40,7 +40,7 @@ import (
 	"github.com/countersign/countersign/internal/workload/hook"
 )
 
-// A hook that no step names stays for keptFor, and a namespace has at most maxUnnamed of them.
+// A hook that no Release references stays for keptFor, and a namespace has at most maxUnnamed of them.
 const (
 	keptFor    = time.Hour
 	maxUnnamed = 32
@@ -163,7 +163,7 @@ func mergeHooks(stored []hook.Stored, jobs []metav1.PartialObjectMetadata) (all 
 	return all
 }
 
-// selectWanted returns the newest hook for each step, and the other hooks that a Release can still come for.
+// selectWanted returns the newest hook for each jobRef, and the other hooks that a Release can still come for.
 //
 //guard:i18
 func selectWanted(all []hook.Stored, refs []*v1alpha2.HookRef, now time.Time) (wanted []hook.Stored) {
@@ -290,8 +290,8 @@ func withoutBulkyMetadata(object client.Object) client.Object {
 	return object
 }
 
-// deleteUnwanted keeps the hook of an earlier upgrade until the cache has the Secret of its successor. Otherwise, a step would have
-// no hook for a moment.
+// deleteUnwanted keeps the hook of an earlier upgrade until the cache has the Secret of its successor. Otherwise, a pre-promotion
+// Job would have no hook for a moment.
 func (r *Reconciler) deleteUnwanted(ctx context.Context, namespace string, stored, wanted []hook.Stored) error {
 	awaitsSecret := func(one hook.Stored) bool { return !hasJob(stored, one.Job) }
 	if slices.ContainsFunc(wanted, awaitsSecret) {

@@ -54,7 +54,7 @@ func (o *Observer) readInitialRevision(ctx context.Context, w *world.World) erro
 	initial := &world.InitialRevision{Revision: revision.New(w.Owner(), spec, w.SpecHash, objects)}
 	initial.WithoutPods = w.SourcesWithoutPods()
 
-	// If people apply this revision again, it has the steps and checks of the Release, and so their ConfigMaps and Secrets.
+	// If people apply this revision again, it has the pre-promotion Jobs and checks of the Release, and so their ConfigMaps and Secrets.
 	spec.Written.PrePromotionJobs = w.Spec.Written.PrePromotionJobs
 	spec.Checks = w.Spec.Checks
 	used, _ := configcopy.Split(spec)

@@ -26,7 +26,7 @@ import (
 const maxSharedBudgets = 32
 
 // findSharedBudgets finds the PodDisruptionBudgets that people wrote for a workload, and that would also count its idle color
-// or the Pods of steps.
+// or the Pods of pre-promotion Jobs.
 func (o *Observer) findSharedBudgets(ctx context.Context, w *world.World) error {
 	rel := &w.Release
 	byName := map[string]world.Budget{}
@@ -54,16 +54,16 @@ func (o *Observer) findSharedBudgets(ctx context.Context, w *world.World) error 
 }
 
 // selectsIdlePods reports whether the selector that people wrote matches the Pods of a color without asking for that color, or the
-// labels that a step can share with any Deployment.
+// labels that a pre-promotion Job can share with any Deployment.
 func selectsIdlePods(found *policyv1.PodDisruptionBudget, w *world.World) bool {
 	selector, err := metav1.LabelSelectorAsSelector(budget.WrittenSelector(found.Spec.Selector))
 	if err != nil {
 		return false
 	}
-	sharesLabelsWithStep := func(workload resolved.Workload) bool {
+	sharesLabelsWithJob := func(workload resolved.Workload) bool {
 		return workload.Kind == v1alpha2.Deployment && selector.Matches(labels.Set(workload.Template.Labels))
 	}
-	if len(w.Spec.Steps()) > 0 && slices.ContainsFunc(w.Spec.Workloads, sharesLabelsWithStep) {
+	if len(w.Spec.PrePromotionJobs()) > 0 && slices.ContainsFunc(w.Spec.Workloads, sharesLabelsWithJob) {
 		return true
 	}
 	for _, deployment := range w.InColors(v1alpha2.Blue, v1alpha2.Green) {

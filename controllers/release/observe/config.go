@@ -82,7 +82,7 @@ func (o *Observer) readOriginal(ctx context.Context, w *world.World, source conf
 	hasNoMetadata := metadata == nil && err == nil
 	isMissing := hasNoMetadata || apierrors.IsNotFound(err)
 	hookSecret := ""
-	if stored := hook.WithConfig(w.Hooks.OfSteps, ref); isMissing && stored != nil { // the tool has deleted it with its Job
+	if stored := hook.WithConfig(w.Hooks.Referenced, ref); isMissing && stored != nil { // the tool has deleted it with its Job
 		hookSecret = stored.SecretName()
 		contents, err = o.readDataOfHook(ctx, namespace, *stored, source)
 		isMissing = apierrors.IsNotFound(err)

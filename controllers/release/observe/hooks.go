@@ -21,7 +21,7 @@ import (
 	"github.com/countersign/countersign/internal/workload/hook"
 )
 
-// readHooks adds the newest hook Job of each step to objects. problems says why the Release cannot use some of them.
+// readHooks adds the newest hook Job of each jobRef to objects. problems says why the Release cannot use some of them.
 //
 //guard:i20
 func (o *Observer) readHooks(ctx context.Context, w *world.World, objects *resolved.Objects) (problems []string, err error) {
@@ -55,7 +55,7 @@ func (o *Observer) readHooks(ctx context.Context, w *world.World, objects *resol
 
 		ref := use.JobRef.Source()
 		objects.Hooks[ref.Name] = contents.job
-		w.Hooks.OfSteps = append(w.Hooks.OfSteps, stored)
+		w.Hooks.Referenced = append(w.Hooks.Referenced, stored)
 		w.Changes[ref] = contents.changes
 		w.UIDs[ref] = stored.UID
 		w.Hooks.Writes[ref.Name] = world.HookWrite{UID: stored.UID, Hash: contents.hash, Time: stored.Time}

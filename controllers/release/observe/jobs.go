@@ -22,7 +22,7 @@ import (
 	"github.com/countersign/countersign/internal/rollout/world"
 )
 
-// readJobs reads the Jobs of checks and steps. If the status names a Job that is not in the cache, it asks the
+// readJobs reads the check Jobs and pre-promotion Jobs. If the status names a Job that is not in the cache, it asks the
 // API server. The cache can be late, and has only Jobs with the Release's label.
 //
 //guard:i8
@@ -106,7 +106,7 @@ func lacksPodOfResult(job *batchv1.Job, pods []corev1.Pod) bool {
 	return false
 }
 
-// unfinishedJobNames returns the names of the Jobs of checks and steps that have no result yet.
+// unfinishedJobNames returns the names of the check Jobs and pre-promotion Jobs that have no result yet.
 //
 //guard:i20
 func unfinishedJobNames(status *v1alpha2.ReleaseStatus) (names []string) {
@@ -115,9 +115,9 @@ func unfinishedJobNames(status *v1alpha2.ReleaseStatus) (names []string) {
 			names = append(names, check.Job.Name)
 		}
 	}
-	for _, step := range status.PrePromotionJobs {
-		if step.CompletionTime == nil {
-			names = append(names, step.Job.Name)
+	for _, job := range status.PrePromotionJobs {
+		if job.CompletionTime == nil {
+			names = append(names, job.Job.Name)
 		}
 	}
 	return names
@@ -134,15 +134,15 @@ func jobOf(rel *v1alpha2.Release, object *batchv1.Job, pods []corev1.Pod) world.
 		Terminating:     object.DeletionTimestamp != nil,
 		CreationTime:    object.CreationTimestamp.Time,
 		Task: world.Task{
-			Check:  object.Labels[v1alpha2.CheckLabel],
-			Step:   object.Labels[v1alpha2.StepLabel],
-			Digest: object.Annotations[v1alpha2.DigestAnnotation],
+			Check:           object.Labels[v1alpha2.CheckLabel],
+			PrePromotionJob: object.Labels[v1alpha2.PrePromotionJobLabel],
+			Digest:          object.Annotations[v1alpha2.DigestAnnotation],
 		},
 		Targets:   object.Annotations[v1alpha2.TargetsAnnotation],
 		Suspended: ptr.Deref(object.Spec.Suspend, false),
 		OnlyPins:  object.Labels[v1alpha2.PinLabel] != "",
 	}
-	lacksOwner := job.Step == "" && !metav1.IsControlledBy(object, rel) // a step outlives its owner
+	lacksOwner := job.PrePromotionJob == "" && !metav1.IsControlledBy(object, rel) // a pre-promotion Job outlives its owner
 	job.Foreign = object.Labels[v1alpha2.ReleaseLabel] != rel.Name || lacksOwner
 
 	status := &object.Status

@@ -210,7 +210,7 @@ func TestOnlyAnUndisturbedPodGivesAJobItsResult(t *testing.T) {
 		}
 		j.Spec.Template.Spec.RestartPolicy = tc.policy
 		p := &corev1.Pod{Status: corev1.PodStatus{Phase: tc.phase}, ObjectMeta: metav1.ObjectMeta{
-			Namespace: j.Namespace, Name: "j-1", Labels: map[string]string{v1alpha2.JobLabel: j.Name, v1alpha2.StepLabel: "migrate"},
+			Namespace: j.Namespace, Name: "j-1", Labels: map[string]string{v1alpha2.JobLabel: j.Name, v1alpha2.PrePromotionJobLabel: "migrate"},
 			OwnerReferences: []metav1.OwnerReference{*metav1.NewControllerRef(j, batchv1.SchemeGroupVersion.WithKind("Job"))},
 		}}
 		tc.change(p)

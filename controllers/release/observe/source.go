@@ -387,7 +387,7 @@ func (o *Observer) readFormerSources(ctx context.Context, w *world.World) error 
 		if deployment, isDeployment := object.(*appsv1.Deployment); isDeployment {
 			hash, _ := boundedHash(deployment.Spec.Template)
 			former.Hash = cmp.Or(hash, former.Hash)
-			former.MayRunAlone = !w.UnmanagedWorkloads.Judge(&deployment.Spec.Template.Spec).Refused()
+			former.MayRunAlone = !w.UnmanagedWorkloads.Judge(&deployment.Spec.Template.Spec).Denied()
 			former.UnusedSince = o.noteUnusedSource(w, deployment)
 			if _, err := o.readReplicaSets(ctx, deployment, &former, ""); err != nil {
 				return err

@@ -26,7 +26,7 @@ import (
 	"github.com/countersign/countersign/internal/workload/restart"
 )
 
-// readWorkloads reads everything that runs Pods of the Release: its Deployments and CronJobs, and the Jobs of checks and steps.
+// readWorkloads reads everything that runs Pods of the Release: its Deployments and CronJobs, and the check Jobs and pre-promotion Jobs.
 func (o *Observer) readWorkloads(ctx context.Context, w *world.World) error {
 	pods, err := listPods(ctx, o.Client, &w.Release)
 	if err != nil {

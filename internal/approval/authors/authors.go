@@ -92,7 +92,7 @@ func Next(previous Record, writes Writes, replaced []v1alpha2.ConfigSnapshot) Re
 
 	unknown := slices.Concat(writes.Objects.unseenTemplates(), ofResets, ofChanges)
 	if !git.Release {
-		unknown = append(unknown, writes.programAmong(next.Names)...)
+		unknown = append(unknown, writes.firstAutomationAmong(next.Names)...)
 		if len(next.Names) == 0 && len(unknown) == 0 { // Each candidate comes from a change.
 			unknown = append(unknown, v1alpha2.UnknownAuthor{Cause: v1alpha2.CauseChanged, Kind: "Release", Name: writes.Spec.Release})
 		}

@@ -126,8 +126,8 @@ func renamedWorkloads(before, after *revision.Revision) map[string]string {
 
 func subjectOf(workload v1alpha2.Workload) string { return string(workload.Kind) + " " + workload.Name }
 
-// partsOf returns the workloads, Services and steps of a revision by kind and name, and its other settings. It omits the API server's
-// defaults, which unrelated changes share.
+// partsOf returns the workloads, Services and pre-promotion Jobs of a revision by kind and name, and its other settings. It omits
+// the API server's defaults, which unrelated changes share.
 //
 //guard:i6
 func partsOf(r *revision.Revision) map[string]any {
@@ -147,16 +147,17 @@ func partsOf(r *revision.Revision) map[string]any {
 		}
 		parts["Service "+service.Name] = service
 	}
-	for _, step := range slices.Concat(r.Spec.PrePromotionJobs, r.Steps()) { // The second list adds the content of the hooks that exist.
-		written := step.DeepCopy()
+	// The second list adds the content of the hooks that exist.
+	for _, job := range slices.Concat(r.Spec.PrePromotionJobs, r.PrePromotionJobs()) {
+		written := job.DeepCopy()
 		kubedefaults.Remove(written)
-		parts["step "+step.Name] = written
+		parts["Job "+job.Name] = written
 	}
-	var stepOrder []string
-	for _, step := range r.Steps() {
-		stepOrder = append(stepOrder, step.Name)
+	var jobOrder []string
+	for _, job := range r.PrePromotionJobs() {
+		jobOrder = append(jobOrder, job.Name)
 	}
-	parts["prePromotionJobs"] = stepOrder
+	parts["prePromotionJobs"] = jobOrder
 
 	spec := (*v1alpha2.ReleaseSpec)(&r.Spec).DeepCopy()
 	spec.PrePromotionJobs = nil

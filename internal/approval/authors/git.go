@@ -45,20 +45,20 @@ func (w Writes) attested() Attested {
 	return git
 }
 
-// programAmong returns a service account that changed the Release for an unknown person, if any. Package approval ignores service
+// firstAutomationAmong returns a service account that changed the Release for an unknown person, if any. Package approval ignores service
 // accounts while any attestation of the manifests matches, so the status has to name it.
 //
 //guard:i6
-func (w Writes) programAmong(names []string) v1alpha2.UnknownAuthors {
-	if programs := programsAmong(names, w.People); len(programs) > 0 && w.Git.IsRequired {
-		return v1alpha2.UnknownAuthors{{Cause: v1alpha2.CauseProgram, Name: programs[0]}}
+func (w Writes) firstAutomationAmong(names []string) v1alpha2.UnknownAuthors {
+	if automation := automationAmong(names, w.People); len(automation) > 0 && w.Git.IsRequired {
+		return v1alpha2.UnknownAuthors{{Cause: v1alpha2.CauseAutomation, Name: automation[0]}}
 	}
-	if unknown := approval.ChangedByProgram(w.People, names); unknown != nil {
+	if unknown := approval.ChangedByAutomation(w.People, names); unknown != nil {
 		return v1alpha2.UnknownAuthors{*unknown}
 	}
 	return nil
 }
 
-func programsAmong(users []string, people identity.Rule) []string {
+func automationAmong(users []string, people identity.Rule) []string {
 	return slices.DeleteFunc(slices.Clone(users), people.IsPerson)
 }

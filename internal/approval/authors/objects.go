@@ -92,7 +92,7 @@ func (r Record) withChanges(objects Objects, git Attested, people identity.Rule)
 		if git.Release {
 			// With attested manifests, package approval ignores the service accounts among the authors. So their change has a known
 			// author only if the attestation has that object.
-			isByPeople := isKnown && len(programsAmong(names, people)) == 0
+			isByPeople := isKnown && len(automationAmong(names, people)) == 0
 			isKnown = git.Has(change.Kind, change.Name) || isByPeople
 		}
 		switch {

@@ -16,22 +16,22 @@ const DefaultPeople = `([^:/@]+:)?[^:/@]+@[^:/@]+`
 // Rule says which users are people. The zero value is for readers who cannot know the rule of the cluster: it
 // excludes only the users that are automation in every cluster.
 type Rule struct {
-	// `People` and `Programs` are the patterns of the flags --people and --automation.
-	People, Programs string
+	// People and Automation are the patterns of the flags --people and --automation.
+	People, Automation string
 	// `people` and `automation` are the compiled patterns. They are nil in the zero value.
-	people, programs *regexp.Regexp
+	people, automation *regexp.Regexp
 }
 
 // safePattern are the patterns that mean the same in YAML, in CEL and in the arguments of a container.
 var safePattern = regexp.MustCompile(`^[!-#%&(-~]{0,1000}$`)
 
 // ParseRule reads the flags --people and --automation. Each is a regular expression for the whole username.
-func ParseRule(people, programs string) (r Rule, err error) {
-	r = Rule{People: people, Programs: programs}
+func ParseRule(people, automation string) (r Rule, err error) {
+	r = Rule{People: people, Automation: automation}
 	if r.people, err = compileFlag("people", people); err != nil {
 		return Rule{}, err
 	}
-	if r.programs, err = compileFlag("automation", programs); err != nil {
+	if r.automation, err = compileFlag("automation", automation); err != nil {
 		return Rule{}, err
 	}
 	return r, nil
@@ -57,12 +57,12 @@ func (r Rule) IsPerson(user string) bool {
 	if r.people == nil {
 		return true // This is the zero value, which knows no patterns.
 	}
-	return r.people.MatchString(user) && !r.programs.MatchString(user)
+	return r.people.MatchString(user) && !r.automation.MatchString(user)
 }
 
-// NamesProgram reports whether the flag --automation matches a user.
-func (r Rule) NamesProgram(user string) bool {
-	return r.programs != nil && r.programs.MatchString(user)
+// NamesAutomation reports whether the flag --automation matches a user.
+func (r Rule) NamesAutomation(user string) bool {
+	return r.automation != nil && r.automation.MatchString(user)
 }
 
 // OfKubernetes reports whether a user is a ServiceAccount, a node or a component of Kubernetes.
@@ -72,7 +72,7 @@ func OfKubernetes(user string) bool { return strings.HasPrefix(user, "system:") 
 
 // Variables returns the expressions of the admission policies' variables, by name.
 func (r Rule) Variables() map[string]string {
-	return map[string]string{"people": "r'" + r.People + "'", "automation": "r'" + r.Programs + "'"}
+	return map[string]string{"people": "r'" + r.People + "'", "automation": "r'" + r.Automation + "'"}
 }
 
 // FromVariables is the reverse of Variables.

@@ -27,7 +27,7 @@ func TestOwnRule(t *testing.T) {
 			t.Errorf("%q is a person: %t, want %t", user, got, want)
 		}
 	}
-	if again, err := FromVariables(r.Variables()); err != nil || again.People != r.People || again.Programs != r.Programs {
+	if again, err := FromVariables(r.Variables()); err != nil || again.People != r.People || again.Automation != r.Automation {
 		t.Errorf("the variables of the policies give %+v, %v", again, err)
 	}
 }

@@ -159,7 +159,7 @@ func (s Statement) Verdict() v1alpha2.ReviewVerdict {
 }
 
 // BreakGlassID returns the ID of the use of break-glass that has this receipt. The webhook signs each request with a nonce, so
-// two requests never share an ID. A request keeps its ID from its first step to its switch, and after a crash.
+// two requests never share an ID. A request keeps its ID from its first pre-promotion Job to its switch, and after a crash.
 //
 //guard:i6
 func BreakGlassID(receipt string) string {

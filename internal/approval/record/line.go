@@ -28,6 +28,9 @@ func (r *Record) Line() ([]byte, error) {
 	return line, err
 }
 
+// archivedReinstate is the reason of a reinstatement in the records of the API v1alpha1.
+const archivedReinstate v1alpha2.SwitchReason = "Undo"
+
 // Parse reads a line. It does not verify it.
 func Parse(line []byte) (*Record, error) {
 	r := &Record{}
@@ -36,6 +39,9 @@ func Parse(line []byte) (*Record, error) {
 	}
 	if r.Version != Version {
 		return nil, fmt.Errorf("it has version %d, and this binary reads version %d", r.Version, Version)
+	}
+	if r.Switch != nil && r.Switch.Reason == archivedReinstate {
+		r.Switch.Reason = v1alpha2.SwitchReinstate
 	}
 	if r.Control != nil && r.Control.Policy != nil {
 		if err := readRenamedFields(line, r.Control.Policy); err != nil {

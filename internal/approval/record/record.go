@@ -31,7 +31,7 @@ type Type string
 // Values of Type, each with the field of the Record that has its content.
 const (
 	TypeSwitch    Type = "Switch"    // Switch
-	TypeStart     Type = "Steps"     // Switch, without an epoch: the first step starts, or code starts without votes
+	TypeStart     Type = "Steps"     // Switch, without an epoch: the first Job starts, or code starts without votes
 	TypeReview    Type = "Review"    // Review
 	TypeDeletion  Type = "Deletion"  // Deletion
 	TypeControl   Type = "Control"   // Control
@@ -59,7 +59,8 @@ type Record struct {
 	ID string `json:"id,omitempty"`
 	// Release is the zero value for the types Control and Inventory.
 	Release Release `json:"release,omitzero"`
-	// BreakGlassID identifies a use of break-glass. The records of its start, switch, cancellation, review and undo have the same one.
+	// BreakGlassID identifies a use of break-glass. The records of its start, switch, cancellation, review and reinstatement have
+	// the same one.
 	BreakGlassID string `json:"breakGlassID,omitempty"`
 	// By has the accounts that caused an event for which no evidence or review names people.
 	By []string `json:"by,omitempty"`
@@ -108,7 +109,7 @@ type Switch struct {
 	StartTime time.Time `json:"startTime"`
 	// Message is the cause of a switch without approvals.
 	Message string `json:"message,omitempty"`
-	// Images are those of the target, with its steps and checks. A rollback or a restore has at most 32.
+	// Images are those of the target, with its pre-promotion Jobs and checks. A rollback or a restore has at most 32.
 	Images []string `json:"images,omitempty"`
 	// Evidence is set for the reasons Promote and BreakGlass.
 	Evidence *Evidence `json:"evidence,omitempty"`
@@ -158,9 +159,9 @@ type Evidence struct {
 	// Reviewed are the rules that code reviews met, as POLICY/RULE. Without `Seats`, the revision was a standard change.
 	Reviewed []string `json:"reviewed,omitempty"`
 	// Tested is true if the Pods of the revision had become ready and passed their checks.
-	Tested bool     `json:"tested,omitempty"`
-	Checks []Result `json:"checks,omitempty"`
-	Steps  []Result `json:"steps,omitempty"`
+	Tested           bool     `json:"tested,omitempty"`
+	Checks           []Result `json:"checks,omitempty"`
+	PrePromotionJobs []Result `json:"steps,omitempty"`
 	// Preconditions has what each precondition of the policies answered last. After break-glass, it can have a no.
 	Preconditions []Precondition `json:"preconditions,omitempty"`
 }
@@ -263,7 +264,7 @@ func (g *BreakGlass) Users() (users []string) {
 	return users
 }
 
-// Result is the result of a check or step.
+// Result is the result of a check or pre-promotion Job.
 type Result struct {
 	Name    string    `json:"name"`
 	State   string    `json:"state"`

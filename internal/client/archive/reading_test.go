@@ -144,7 +144,7 @@ func TestTheUndoOfAnEmergencyIsAnEmergency(t *testing.T) {
 			Switch: &record.Switch{Epoch: 7, Reason: v1alpha2.SwitchReinstate, From: emergency.From, To: emergency.To}},
 	))
 	out := listed(t, filed(lines), Query{Kind: "emergencies"}, "")
-	if has(t, out, "Undo", "see record 9", "Emergencies: 1 (0 not reviewed)"); strings.Contains(out, " Rollback ") {
+	if has(t, out, "Reinstate", "see record 9", "Emergencies: 1 (0 not reviewed)"); strings.Contains(out, " Rollback ") {
 		t.Errorf("the rollback is listed:\n%s", out)
 	}
 }

@@ -339,7 +339,7 @@ func (d *document) describeEvidence(e *record.Evidence) {
 	d.addTable("Commits", []string{"COMMIT", "AUTHORS", "REVIEWERS", "TITLE AND TICKETS"}, commitRows(e.Provenance))
 	d.addTable("Changed keys", []string{"CONFIGMAP", "KEY", "CHANGE"}, changedKeyRows(e.ChangedKeys))
 	d.addResults("Checks", e.Checks)
-	d.addResults("Steps", e.Steps)
+	d.addResults("Pre-promotion Jobs", e.PrePromotionJobs)
 	d.addTable("Preconditions", []string{"NAME", "RESULT", "TIME", "SHOWS", "HASH OF THE ANSWER"}, preconditionRows(e.Preconditions))
 	d.addTable("Approvals", []string{"APPROVER", "TIME", "RULE", "COMMENT"}, seatRows(e.Seats))
 	d.addVotes("Other votes", e.OtherVotes)

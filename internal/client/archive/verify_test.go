@@ -28,7 +28,7 @@ func TestArchivesOfVersion1StayValid(t *testing.T) {
 		"v0.1.0":      {"sha256:fdbdbd4ca14c6bd538ba0d4735514552057707d602f3edcba3296f62acf58f4f", "Verified 10 records (1 to 10), anchored at record 10."},
 		"v0.2.0":      {"sha256:00f39427243bbba6eda0b4d50916cbe5e957b49275b570f51e77ad3f6d436dac", "Verified 10 records (1 to 10), anchored at record 10."},
 		"v0.3.0":      {"sha256:89c94564843c7c26c6ced8f8f337289996772f0ceb1bdd779ee8667554abf10e", "Verified 10 records (1 to 10), anchored at record 10."},
-		"v0.4.0":      {"sha256:1f540158f51d50a6d68cc09b2e5dc7792189b7c6858a9e7798af411477dfff63", "Verified 10 records (1 to 10), anchored at record 10."},
+		"v0.4.0":      {"sha256:6d9e1897d1784467805f13baf6d7aaefe395a78fc6b06abe7bc09522c92406b4", "Verified 10 records (1 to 10), anchored at record 10."},
 	} {
 		if got := verdict(t, os.DirFS("testdata/"+dir), c.head); got != c.want {
 			t.Errorf("%s: %s", dir, got)

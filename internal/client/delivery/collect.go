@@ -32,7 +32,7 @@ type Collector struct {
 	filter archive.Filter
 	// switches also has those after the period, because a later rollback shows that a version has failed.
 	switches []*trafficSwitch
-	// starts has when the first step of a digest began, until its promotion.
+	// starts has when the first pre-promotion Job of a digest began, until its promotion.
 	starts map[string]time.Time
 	// vetoes has the vetoed digests of each rule, and rejections also has those without a veto. The empty name stands for
 	// the records that name no rule.
@@ -158,13 +158,14 @@ func (c *Collector) rulesOf(evidence *record.Evidence, gate time.Time) map[strin
 	return rules
 }
 
-// splitLeadTime divides the time between the apply and the promotion. firstStep is zero for a version without steps. For example:
+// splitLeadTime divides the time between the apply and the promotion. firstJob is zero for a version without pre-promotion Jobs.
+// For example:
 //
 //	9:00 apply  9:05 gate  11:00 last vote  14:00 first step  14:02 last check  14:03 promotion
 //	     machines     people           other             machines          other
 //
 // The result is nil if Pods started after the approval, and the records cannot tell that from the wait for a window or a precondition.
-func splitLeadTime(evidence *record.Evidence, gate, firstStep, promotion time.Time) *split {
+func splitLeadTime(evidence *record.Evidence, gate, firstJob, promotion time.Time) *split {
 	approved := gate
 	for _, seat := range evidence.Seats {
 		approved = latest(approved, seat.Time)
@@ -175,18 +176,18 @@ func splitLeadTime(evidence *record.Evidence, gate, firstStep, promotion time.Ti
 		}
 	}
 	endOfWork := evidence.TestTime
-	for _, result := range slices.Concat(evidence.Checks, evidence.Steps) {
+	for _, result := range slices.Concat(evidence.Checks, evidence.PrePromotionJobs) {
 		endOfWork = latest(endOfWork, result.Time)
 	}
 	canDelay := func(p approval.Policy) bool {
 		return len(p.Windows.Allow)+len(p.Windows.Exclude)+len(p.Preconditions) > 0
 	}
-	if endOfWork.After(approved) && firstStep.IsZero() && slices.ContainsFunc(evidence.PolicyContents, canDelay) {
+	if endOfWork.After(approved) && firstJob.IsZero() && slices.ContainsFunc(evidence.PolicyContents, canDelay) {
 		return nil
 	}
 
 	s := &split{people: between(gate, approved)}
-	s.machines = between(evidence.RequestTime, gate) + between(latest(approved, firstStep), endOfWork)
+	s.machines = between(evidence.RequestTime, gate) + between(latest(approved, firstJob), endOfWork)
 	s.other = max(0, promotion.Sub(evidence.RequestTime)-s.machines-s.people)
 	return s
 }

@@ -49,8 +49,8 @@ type releasePage struct {
 	LatestSwitch int64
 	// Preview is where people can try the candidate, or nil.
 	Preview *url.URL
-	// `Refusal` says why the vote or request was not saved, or is empty.
-	Refusal string
+	// Denial says why the vote or request was not saved, or is empty.
+	Denial string
 	// Comment is the comment or reason that the person typed.
 	Comment string
 }
@@ -68,7 +68,7 @@ func (v *visit) takeDraft() string {
 }
 
 // readAndShowRelease reads everything that the page shows, and shows it.
-func (v *visit) readAndShowRelease(ctx context.Context, refusal, comment string) error {
+func (v *visit) readAndShowRelease(ctx context.Context, denial, comment string) error {
 	w, err := v.session.World(ctx, v.r.PathValue("name"))
 	if err != nil {
 		return err
@@ -90,10 +90,10 @@ func (v *visit) readAndShowRelease(ctx context.Context, refusal, comment string)
 			return err
 		}
 	}
-	return v.showRelease(w, refusal, comment)
+	return v.showRelease(w, denial, comment)
 }
 
-func (v *visit) showRelease(w *view.World, refusal, comment string) error {
+func (v *visit) showRelease(w *view.World, denial, comment string) error {
 	rel := &w.Release
 	page := releasePage{
 		Report:       view.ReportOf(w),
@@ -105,7 +105,7 @@ func (v *visit) showRelease(w *view.World, refusal, comment string) error {
 		IsComplete:   v.r.URL.Query().Has("complete"),
 		IsRolledBack: w.IsRolledBack(),
 		Events:       w.Events,
-		Refusal:      refusal,
+		Denial:       denial,
 		Comment:      comment,
 	}
 
@@ -141,7 +141,7 @@ func (v *visit) showRelease(w *view.World, refusal, comment string) error {
 		}
 	}
 
-	if refusal != "" {
+	if denial != "" {
 		return v.renderPage(http.StatusConflict, "release", frame{Title: rel.Name, Page: page})
 	}
 	refresh := page.Link

@@ -27,7 +27,7 @@ type Links struct {
 	recent map[string][][16]byte
 	// canceled has the switches that moved no traffic.
 	canceled map[switchID]bool
-	// reviews has the review of each use of break-glass, by its ID. So one review covers the steps and the switch of that use.
+	// reviews has the review of each use of break-glass, by its ID. So one review covers the pre-promotion Jobs and the switch of that use.
 	reviews map[string]review
 	// approvals has the number of the record that promoted a revision, by its digest.
 	approvals map[string]int64
@@ -208,8 +208,8 @@ func (l *Links) Complete(row *Row) {
 	if !isReviewed || !row.Emergency {
 		return
 	}
-	// In the row of an undo, By is the person who asked for the undo, and that person may be the reviewer.
-	reviewerUsedBreakGlass := slices.Contains(strings.Split(row.By, ", "), found.user) && !row.Undo
+	// In the row of a reinstatement, By is the person who asked for the reinstatement, and that person may be the reviewer.
+	reviewerUsedBreakGlass := slices.Contains(strings.Split(row.By, ", "), found.user) && !row.Reinstatement
 	reviewerIsAuthor := slices.Contains(row.Authors, found.user)
 	if !reviewerUsedBreakGlass && !reviewerIsAuthor {
 		row.Reviewer = found.user

@@ -58,7 +58,7 @@ type Row struct {
 	UnknownAuthor string `json:"unknownAuthor,omitempty"`
 	// Tests are the checks before the switch, each with its result.
 	Tests []string `json:"tests,omitempty"`
-	// Approval is the number of the record that promoted the target of a rollback or an undo. It is 0 if the archive lacks it.
+	// Approval is the number of the record that promoted the target of a rollback or a reinstatement. It is 0 if the archive lacks it.
 	Approval int64    `json:"approval,omitempty"`
 	Tickets  []string `json:"tickets,omitempty"`
 	// Unattested is true for a promotion that lacks an attestation. Then Authors can lack people who wrote the code.
@@ -72,7 +72,7 @@ type Row struct {
 	Message       string `json:"message,omitempty"`
 	// BreakGlassID identifies the use of break-glass that the record is about.
 	BreakGlassID string `json:"breakGlassID,omitempty"`
-	// Emergency is true if break-glass started a switch, Pods or steps, or promoted the revision of an undo.
+	// Emergency is true if break-glass started a switch, Pods or pre-promotion Jobs, or promoted the revision of a reinstatement.
 	// The next five fields describe its review. The row of the review itself has its verdict and comment too.
 	Emergency     bool                   `json:"emergency,omitempty"`
 	DueTime       time.Time              `json:"dueTime,omitzero"`
@@ -80,8 +80,9 @@ type Row struct {
 	ReviewTime    time.Time              `json:"reviewTime,omitzero"`
 	Verdict       v1alpha2.ReviewVerdict `json:"verdict,omitempty"`
 	ReviewComment string                 `json:"reviewComment,omitempty"`
-	// Undo is true for the start and the switch of an undo. Its person is not the user of the break-glass, and may also be the reviewer.
-	Undo bool `json:"undo,omitempty"`
+	// Reinstatement is true for the start and the switch of a reinstatement. Its person is not the user of the break-glass, and may
+	// also be the reviewer.
+	Reinstatement bool `json:"reinstatement,omitempty"`
 	// Keys are the IDs of the keys that the record announces.
 	Keys []string `json:"keys,omitempty"`
 	// Changes are the differences from the previous record of a policy. In a sample, a switch has those between its revisions.
@@ -177,7 +178,7 @@ func (row *Row) describeSwitch(s *record.Switch) {
 	row.Images = s.Images
 	row.Message = s.Message
 	row.Emergency = s.Reason == v1alpha2.SwitchBreakGlass || row.BreakGlassID != ""
-	row.Undo = s.Reason == v1alpha2.SwitchReinstate
+	row.Reinstatement = s.Reason == v1alpha2.SwitchReinstate
 	if s.Evidence != nil {
 		row.describeChanges(s.Evidence)
 		row.describeApproval(s.Evidence)

@@ -186,7 +186,7 @@ func (it *Item) prepareWithdrawal(own *view.Vote) {
 		effect = "Withdraws your rejection, which can allow the promotion of "
 	}
 	it.markReady(effect+it.Digest, "Your vote is withdrawn", func(ctx context.Context) error {
-		return it.session.Withdraw(ctx, it.Release, own.Slot)
+		return it.session.Withdraw(ctx, it.Release, own.Key)
 	})
 }
 
@@ -247,9 +247,9 @@ func (b *Batch) prepareVote(ctx context.Context, it *Item, w *view.World, you *v
 	}
 
 	// The Release can already have the same vote.
-	if own := you.Own; own != nil && rel.Annotations[v1alpha2.VotePrefix+own.Slot] == value {
-		operatorHasSeenVote := own.Why != "" // until then, the status describes an earlier vote
-		mustVoteAgain := operatorHasSeenVote && needsNewReceipt(rel, own.Slot, value)
+	if own := you.Own; own != nil && rel.Annotations[v1alpha2.VotePrefix+own.Key] == value {
+		operatorHasSeenVote := own.Message != "" // until then, the status describes an earlier vote
+		mustVoteAgain := operatorHasSeenVote && needsNewReceipt(rel, own.Key, value)
 		hasNewComment := b.Comment != "" && b.Comment != own.Comment
 		switch {
 		case !mustVoteAgain && !hasNewComment:

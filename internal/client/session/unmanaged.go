@@ -38,8 +38,8 @@ func (s *Session) Others(ctx context.Context, w *view.World) (*view.Others, erro
 	if !rules.Apply {
 		return nil, nil
 	}
-	if len(rules.Refusals) > 0 {
-		o.RefusedBy = rules.Refusals[0].Policy
+	if len(rules.DenyRules) > 0 {
+		o.DeniedBy = rules.DenyRules[0].Policy
 	}
 	if err := s.Client.List(ctx, &corev1.PodList{}, client.InNamespace(s.Namespace), client.Limit(1)); apierrors.IsForbidden(err) {
 		return notAllowedToList("Pods")

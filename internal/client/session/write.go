@@ -67,7 +67,7 @@ func needsNewReceipt(rel *v1alpha2.Release, slot, value string) bool {
 	isRejection := strings.HasPrefix(value, v1alpha2.RejectPrefix)
 	return slices.ContainsFunc(rel.Status.Votes, func(vote v1alpha2.VoteStatus) bool {
 		isVerifiedRejection := isRejection && vote.User != ""
-		return vote.Slot == slot && !vote.Counted && !isVerifiedRejection
+		return vote.Key == slot && !vote.Counted && !isVerifiedRejection
 	})
 }
 
@@ -98,14 +98,15 @@ func WithReason(request, reason string) string {
 	return request + ";" + strings.ToValidUTF8(reason[:min(len(reason), receipt.MaxComment)], "")
 }
 
-// PrepareReinstatement returns an error unless people can undo the last rollback now. If an earlier request for that has failed, it removes
-// that request. It then waits until the operator has seen the removal, because only then does a new request count.
+// PrepareReinstatement returns an error unless people can reinstate the rolled-back revision now. If an earlier request for that has
+// failed, it removes that request. It then waits until the operator has seen the removal, because only then does a new request
+// count.
 func (s *Session) PrepareReinstatement(ctx context.Context, rel *v1alpha2.Release) error {
 	if why := rel.Status.WhyNotReinstatable(s.Now()); why != "" {
 		return fmt.Errorf("you cannot reinstate a version of Release %s\n%s\nSee its state: %s",
 			rel.Name, why, wording.PluginCommand(rel, "status"))
 	}
-	earlierReinstatementFailed := rel.Status.RolledBack.AskedBy != "" && rel.Status.Candidate.Halted != nil
+	earlierReinstatementFailed := rel.Status.RolledBack.RequestedBy != "" && rel.Status.Candidate.Halted != nil
 	if !earlierReinstatementFailed {
 		return nil
 	}
@@ -119,7 +120,7 @@ func (s *Session) PrepareReinstatement(ctx context.Context, rel *v1alpha2.Releas
 		if err != nil {
 			return false, err
 		}
-		return current.Status.RolledBack == nil || current.Status.RolledBack.AskedBy == "", nil
+		return current.Status.RolledBack == nil || current.Status.RolledBack.RequestedBy == "", nil
 	})
 	if wait.Interrupted(err) {
 		return fmt.Errorf("the operator has not finished with an earlier request to reinstate this version\n"+

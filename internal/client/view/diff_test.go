@@ -50,7 +50,7 @@ func (w *World) copyOf(name, level string) v1alpha2.ConfigSnapshot {
 	return c
 }
 
-// application is a Release without Services. Its candidate changes workload mail, ConfigMap log and step seed, and replaces
+// application is a Release without Services. Its candidate changes workload mail, ConfigMap log and Job seed, and replaces
 // workload old by workload fresh. Deployment steady and step migrate stay the same. change can add to the candidate.
 func application(change func(*World, *revision.Revision)) *World {
 	w := &World{Now: time.Now(), Revisions: map[string]*revision.Stored{}, ConfigMaps: revision.ConfigMaps{}}
@@ -208,7 +208,7 @@ func TestStatusShowsWorkloadsAndSteps(t *testing.T) {
 	}
 	st.Blockers = v1alpha2.Blockers{
 		{Reason: v1alpha2.ReasonAwaitingApproval, WaitingFor: st.WaitingFor},
-		{Reason: v1alpha2.BlockerSteps, WaitingFor: "steps migrate, seed"},
+		{Reason: v1alpha2.BlockerJobs, WaitingFor: "steps migrate, seed"},
 	}
 	text := ReportOf(w).Text(Style{Wide: true})
 	contains(t, text, "Jobs migrate, seed will run",
@@ -218,7 +218,7 @@ func TestStatusShowsWorkloadsAndSteps(t *testing.T) {
 	contains(t, OverviewOf("prod", []v1alpha2.Release{w.Release}, w.Now).Text(Style{}), "1 approval from bob or carol, then steps migrate, seed")
 
 	st.PrePromotionJobs = []v1alpha2.PrePromotionJobStatus{{Name: "migrate", Digest: st.Candidate.Digest, State: v1alpha2.JobRunning, Job: v1alpha2.JobStatus{Name: "shop-migrate-1"}}}
-	contains(t, ReportOf(w).Text(Style{}), "step migrate  Running")
+	contains(t, ReportOf(w).Text(Style{}), "Job migrate  Running")
 	text = ReportOf(w).Text(Style{Wide: true})
 	contains(t, text, "Running     migrate", "Job shop-migrate-1", "Job seed will run", "Its pre-promotion Jobs have begun")
 	lacks(t, text, "has no Pods and")

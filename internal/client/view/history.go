@@ -139,11 +139,11 @@ func describeCause(e v1alpha2.HistoryEntry) string {
 		by := v1alpha2.JoinRequesters(e.BreakGlass.By, e.BreakGlass.SecondBy)
 		return fmt.Sprintf("break-glass by %s (%q: %q), %s", by, e.BreakGlass.Ticket, e.BreakGlass.Reason, review)
 	case e.Reason == v1alpha2.SwitchReinstate:
-		return "reinstated by " + e.AskedBy
-	case e.Reason == v1alpha2.SwitchRestore && e.AskedBy != "":
-		return "restored from a backup by " + e.AskedBy
-	case e.AskedBy != "":
-		return cmp.Or(e.Message, "requested by "+e.AskedBy) // the message also has their reason
+		return "reinstated by " + e.RequestedBy
+	case e.Reason == v1alpha2.SwitchRestore && e.RequestedBy != "":
+		return "restored from a backup by " + e.RequestedBy
+	case e.RequestedBy != "":
+		return cmp.Or(e.Message, "requested by "+e.RequestedBy) // the message also has their reason
 	case len(e.Approvers) > 0:
 		return "approved by " + strings.Join(e.Approvers, ", ")
 	}

@@ -94,8 +94,8 @@ func MoveOf(w *World, destination Destination) Move {
 	move.addAnswer("In place", describeInPlaceUpdate(status))
 	if destination == ToPrevious || destination == ToActive {
 		move.addAnswer("Not reverted", w.describeWhatStays(from))
-	} else if steps := w.stepsAhead(); destination == ToCandidate && len(steps) > 0 {
-		move.addAnswer("Jobs", describeStepsAhead(steps))
+	} else if jobs := w.jobsAhead(); destination == ToCandidate && len(jobs) > 0 {
+		move.addAnswer("Jobs", describeJobsAhead(jobs))
 	}
 	if from != "" && w.Revision(from) == nil { // Everything would appear as new.
 		move.Diff.Summary = nil
@@ -162,8 +162,8 @@ func (w *World) describeWhatStays(digest string) string {
 	status := w.status()
 	var jobs []string
 	if content := w.Revision(digest); content != nil {
-		for _, step := range content.Steps() {
-			jobs = append(jobs, step.Name)
+		for _, job := range content.PrePromotionJobs() {
+			jobs = append(jobs, job.Name)
 		}
 	}
 	for _, run := range status.PrePromotionJobs {

@@ -79,7 +79,7 @@ func (w *World) describePendingRollback() string {
 		requester, summary.VersionsOf(w.status()).Previous)
 }
 
-// IsRolledBack reports whether the last thing that happened is a rollback: no new version and no undo came after it.
+// IsRolledBack reports whether the last thing that happened is a rollback: no new version and no reinstatement came after it.
 func (w *World) IsRolledBack() bool {
 	status := w.status()
 	candidate := status.Candidate

@@ -49,7 +49,8 @@ func (r Report) Text(style Style) string {
 	return p.String()
 }
 
-// printResults prints the checks, steps and votes that the lines above have not described. The outcome says why a candidate is halted.
+// printResults prints the checks, pre-promotion Jobs and votes that the lines above have not described. The outcome says why a
+// candidate is halted.
 func (p *page) printResults(r Report) {
 	isShown := func(digest string) bool {
 		if digest == r.Candidate.Digest {
@@ -66,15 +67,15 @@ func (p *page) printResults(r Report) {
 			rows = append(rows, newRow(p.Digest(c.Digest), "check "+c.Name, cell{string(c.State), CheckLevel(c)}, c.Message))
 		}
 	}
-	for _, s := range r.Steps {
-		if isShown(s.Digest) && s.State != stepNotStarted {
-			rows = append(rows, newRow(p.Digest(s.Digest), "step "+s.Name, cell{string(s.State), s.Level()}, s.Message))
+	for _, s := range r.PrePromotionJobs {
+		if isShown(s.Digest) && s.State != jobNotStarted {
+			rows = append(rows, newRow(p.Digest(s.Digest), "Job "+s.Name, cell{string(s.State), s.Level()}, s.Message))
 		}
 	}
 	for _, vote := range r.Votes {
 		voter := cmp.Or(vote.User, "an unknown user")
 		if !vote.Counted {
-			rows = append(rows, newRow(r.Candidate.Version, voter, cell{"Not counted", doubtful}, vote.Why))
+			rows = append(rows, newRow(r.Candidate.Version, voter, cell{"Not counted", doubtful}, vote.Message))
 		} else if vote.Decision == string(approval.Approve) {
 			rows = append(rows, newRow(r.Candidate.Version, voter, cell{"Approved", good}, formatUnlessEmpty(vote.Comment, "%q")))
 		}
@@ -82,10 +83,10 @@ func (p *page) printResults(r Report) {
 	printList(p, "So far", rows, func(row []cell) []cell { return row })
 }
 
-// printDetails prints all that the status knows about the checks, the steps and the votes.
+// printDetails prints all that the status knows about the checks, the pre-promotion Jobs and the votes.
 func (p *page) printDetails(r Report) {
 	p.printParts(append([]Part{{Name: "After the approval", Level: doubtful, Says: r.Ahead}}, r.Provenance...))
-	printList(p, "Steps", r.Steps, func(s StepState) []cell {
+	printList(p, "Pre-promotion Jobs", r.PrePromotionJobs, func(s JobReport) []cell {
 		return newRow(cell{string(s.State), s.Level()}, s.Name, p.Digest(s.Digest), formatUnlessEmpty(s.JobName, "Job %s"), s.Message)
 	})
 	p.printChecks(r.Checks, r.now)
@@ -215,11 +216,11 @@ func voteRow(vote Vote) []cell {
 	if vote.Time != nil {
 		at = formatTime(vote.Time.Time)
 	}
-	why := vote.Why
+	why := vote.Message
 	if isRejection { // the explanation of an approval already names its rule
 		why += formatUnlessEmpty(vote.Rule, " (%s)")
 	}
-	voter := cmp.Or(vote.User, "slot "+vote.Slot)
+	voter := cmp.Or(vote.User, "key "+vote.Key)
 	verb := cmp.Or(formatUnlessEmpty(vote.Decision, "%ss"), "-") // approves or rejects
 	return newRow(counts, voter, verb, at, why)
 }
@@ -270,8 +271,8 @@ func (o Overview) Text(style Style) string {
 		if o.Namespace == "" {
 			r.Name = r.Namespace + "/" + r.Name
 		}
-		if steps := r.Blockers.Find(v1alpha2.BlockerSteps); steps != nil && r.Phase == v1alpha2.PhaseAwaitingApproval {
-			r.WaitingFor += ", then " + steps.WaitingFor
+		if jobs := r.Blockers.Find(v1alpha2.BlockerJobs); jobs != nil && r.Phase == v1alpha2.PhaseAwaitingApproval {
+			r.WaitingFor += ", then " + jobs.WaitingFor
 		}
 		rows = append(rows, newRow(cell{r.Name, strong}, r.Versions(), cell{string(r.Phase), r.Level()}, r.Approvals, r.WaitingFor))
 	}

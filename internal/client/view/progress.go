@@ -89,7 +89,7 @@ const (
 	stageStart       = "Start"
 	stageChecks      = "Checks"
 	stageApproval    = "Approval"
-	stageSteps       = "Jobs"
+	stageJobs        = "Jobs"
 	stagePromotion   = "Promotion"
 	stageObservation = "Observation"
 )
@@ -119,8 +119,8 @@ var stageOfReason = map[string]string{
 	v1alpha2.BlockerChecks:                  stageChecks,
 	v1alpha2.ReasonCheckFailed:              stageChecks,
 	v1alpha2.ReasonAwaitingApproval:         stageApproval,
-	v1alpha2.BlockerSteps:                   stageSteps,
-	v1alpha2.ReasonJobFailed:                stageSteps,
+	v1alpha2.BlockerJobs:                    stageJobs,
+	v1alpha2.ReasonJobFailed:                stageJobs,
 }
 
 func (w *World) stageOfCandidate() string {
@@ -148,15 +148,15 @@ func (w *World) stageOfCandidate() string {
 
 // progressUpTo marks the stages before the current one as done.
 func (w *World) progressUpTo(version, current string, isStopped bool) Progress {
-	names := []string{"Apply", stageStart, stageChecks, stageApproval, stageSteps, stagePromotion, stageObservation}
+	names := []string{"Apply", stageStart, stageChecks, stageApproval, stageJobs, stagePromotion, stageObservation}
 	isApproved := meta.IsStatusConditionTrue(w.status().Conditions, v1alpha2.ConditionApproved)
-	startsAfterApproval := isApproved && len(w.stepsAhead()) == 0 && (current == stageStart || current == stageChecks)
+	startsAfterApproval := isApproved && len(w.jobsAhead()) == 0 && (current == stageStart || current == stageChecks)
 	if w.Unstarted() || startsAfterApproval {
-		names = []string{"Apply", stageApproval, stageSteps, stageStart, stageChecks, stagePromotion, stageObservation}
+		names = []string{"Apply", stageApproval, stageJobs, stageStart, stageChecks, stagePromotion, stageObservation}
 	}
 	spec := &w.Release.Spec
 	hasChecks := spec.Checks != nil && len(spec.Checks.PrePromotion) > 0
-	isUnused := map[string]bool{stageSteps: len(spec.PrePromotionJobs) == 0, stageChecks: !hasChecks, stageApproval: w.lacksApproval()}
+	isUnused := map[string]bool{stageJobs: len(spec.PrePromotionJobs) == 0, stageChecks: !hasChecks, stageApproval: w.lacksApproval()}
 	names = slices.DeleteFunc(names, func(name string) bool { return isUnused[name] && name != current })
 
 	progress := Progress{Version: version}

@@ -83,8 +83,8 @@ func listValues(path []any, tree any) (paths [][]any) {
 	switch tree := tree.(type) {
 	case map[string]any:
 		for _, key := range slices.Sorted(maps.Keys(tree)) {
-			isStep := len(path) == 4 && path[2] == "prePromotionJobs"
-			if identifies := (len(path) <= 3 || isStep) && slices.Contains(identityFields, key); !identifies {
+			isPrePromotion := len(path) == 4 && path[2] == "prePromotionJobs"
+			if identifies := (len(path) <= 3 || isPrePromotion) && slices.Contains(identityFields, key); !identifies {
 				paths = append(paths, listValues(append(slices.Clone(path), key), tree[key])...)
 			}
 		}

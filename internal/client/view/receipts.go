@@ -17,17 +17,17 @@ import (
 // only the operator writes.
 func verifiedVotes(rel *v1alpha2.Release) (votes []approval.Vote) {
 	for _, v := range rel.Status.Votes {
-		vote := approval.Vote{Slot: v.Slot, User: v.User}
+		vote := approval.Vote{Slot: v.Key, User: v.User}
 		if v.Time != nil {
 			vote.At = v.Time.Time
 		}
-		decision, digest, err := approval.ParseVote(rel.Annotations[v1alpha2.VotePrefix+v.Slot])
+		decision, digest, err := approval.ParseVote(rel.Annotations[v1alpha2.VotePrefix+v.Key])
 		vote.Decision = decision
 		vote.Digest = digest
 		if err != nil || !v.Counted {
-			vote.Invalid = v.Why
+			vote.Invalid = v.Message
 		}
-		if signed, ok := unverifiedStatement(rel.Annotations[v1alpha2.ReceiptPrefix+v.Slot]); ok && signed.User == v.User {
+		if signed, ok := unverifiedStatement(rel.Annotations[v1alpha2.ReceiptPrefix+v.Key]); ok && signed.User == v.User {
 			vote.Groups = signed.Groups
 			vote.Permitted = signed.Permitted
 		}

@@ -48,8 +48,8 @@ type Report struct {
 	// Blockers are everything that the candidate still waits for, in order.
 	Blockers v1alpha2.Blockers `json:"blockers,omitempty"`
 	// Ahead says what an approval of the candidate starts.
-	Ahead []string    `json:"ahead,omitempty"`
-	Steps []StepState `json:"steps,omitempty"`
+	Ahead            []string    `json:"ahead,omitempty"`
+	PrePromotionJobs []JobReport `json:"prePromotionJobs,omitempty"`
 	// InPlaceWorkloads are those of the active revision. Colors has the blue/green workloads.
 	InPlaceWorkloads []InPlaceState `json:"inPlaceWorkloads,omitempty"`
 	// Provenance has the latest commits of the candidate, and the problems of its attestations.
@@ -111,9 +111,9 @@ type Candidate struct {
 	Tested  bool      `json:"tested"`
 	// Unstarted is true if its Pods start only after the approval.
 	Unstarted bool `json:"unstarted,omitempty"`
-	// Steps have yet to run.
-	Steps   []string          `json:"steps,omitempty"`
-	Commits ProvenanceSummary `json:"-"`
+	// PrePromotionJobs have yet to run.
+	PrePromotionJobs []string          `json:"prePromotionJobs,omitempty"`
+	Commits          ProvenanceSummary `json:"-"`
 }
 
 // Color is a color and its revision.
@@ -175,17 +175,17 @@ func ReportOf(w *World) Report {
 	rel := &w.Release
 	status := w.status()
 	r := Report{
-		Summary:     SummaryOf(w),
-		Outcome:     OutcomeOf(w),
-		URL:         status.URL,
-		Colors:      w.describeColors(),
-		Checks:      status.Checks,
-		Observation: w.describeObservation(),
-		Ahead:       w.Ahead(),
-		Steps:       w.stepStates(),
-		Provenance:  w.candidateProvenance(),
-		Notes:       slices.Concat(unprocessedSpecNotes(rel), w.Unread, status.Warnings, w.rollbackNotes(), w.reinstateNotes()),
-		now:         w.Now,
+		Summary:          SummaryOf(w),
+		Outcome:          OutcomeOf(w),
+		URL:              status.URL,
+		Colors:           w.describeColors(),
+		Checks:           status.Checks,
+		Observation:      w.describeObservation(),
+		Ahead:            w.Ahead(),
+		PrePromotionJobs: w.jobReports(),
+		Provenance:       w.candidateProvenance(),
+		Notes:            slices.Concat(unprocessedSpecNotes(rel), w.Unread, status.Warnings, w.rollbackNotes(), w.reinstateNotes()),
+		now:              w.Now,
 	}
 	r.Because, _ = mainReason(rel)
 	if w.hasFault() && r.Because != r.Outcome.Detail {
@@ -219,7 +219,7 @@ func ReportOf(w *World) Report {
 	}
 	for _, vote := range status.Votes {
 		if w.Person != nil || !isSpent(rel, vote) { // only explain has all votes
-			r.Votes = append(r.Votes, Vote{vote, rel.Annotations[v1alpha2.CommentPrefix+vote.Slot]})
+			r.Votes = append(r.Votes, Vote{vote, rel.Annotations[v1alpha2.CommentPrefix+vote.Key]})
 		}
 	}
 	if candidate := status.Candidate; candidate != nil && candidate.Halted == nil {
@@ -256,7 +256,7 @@ func isSpent(rel *v1alpha2.Release, vote v1alpha2.VoteStatus) bool {
 	if candidate == nil || candidate.Halted != nil {
 		return true
 	}
-	annotation, exists := rel.Annotations[v1alpha2.VotePrefix+vote.Slot]
+	annotation, exists := rel.Annotations[v1alpha2.VotePrefix+vote.Key]
 	_, votedDigest, err := approval.ParseVote(annotation)
 	isMalformed := exists && err != nil
 	return !vote.Counted && !isMalformed && votedDigest != candidate.Digest
@@ -271,7 +271,7 @@ func (w *World) explainVotes(r *Report) {
 	}
 
 	r.Policies = summarizePolicies(w.Policies, r.Namespace, w.Now)
-	if what := candidate.UnknownAuthors.Without(v1alpha2.CauseNotCopied, v1alpha2.CauseProgram); len(what) > 0 {
+	if what := candidate.UnknownAuthors.Without(v1alpha2.CauseNotCopied, v1alpha2.CauseAutomation); len(what) > 0 {
 		r.Notes = append(r.Notes, fmt.Sprintf("It is unknown who changed %s. "+
 			"Countersign knows an author only if a policy covered namespace %s at the time of the change, "+
 			"and the namespace had the label %s", what, r.Namespace, v1alpha2.GovernedLabel))
@@ -356,7 +356,7 @@ func SummaryOf(w *World) Summary {
 		Commits:   summarizeProvenance(candidate.Provenance),
 	}
 	if candidate.Halted == nil {
-		listed.Candidate.Steps = w.stepsAhead()
+		listed.Candidate.PrePromotionJobs = w.jobsAhead()
 	}
 	return listed
 }
@@ -375,18 +375,18 @@ func (w *World) describeObservation() string {
 	return fmt.Sprintf("The observation ends at about %s, if %s stays healthy", wording.Clock(end, w.Now), version)
 }
 
-// isReinstating reports whether the operator works on a request to undo the last rollback.
+// isReinstating reports whether the operator works on a request to reinstate the rolled-back revision.
 func isReinstating(status *v1alpha2.ReleaseStatus) bool {
-	isRequested := status.RolledBack != nil && status.RolledBack.AskedBy != ""
+	isRequested := status.RolledBack != nil && status.RolledBack.RequestedBy != ""
 	return isRequested && status.Candidate != nil && status.Candidate.Halted == nil
 }
 
-// reinstateNotes says whether people can undo the last rollback.
+// reinstateNotes says whether people can reinstate the rolled-back revision.
 func (w *World) reinstateNotes() []string {
 	status := w.status()
 	rolledBack := status.RolledBack
 	if isReinstating(status) {
-		return []string{rolledBack.AskedBy + " requested to reinstate the rolled-back version. The operator has not finished that yet"}
+		return []string{rolledBack.RequestedBy + " requested to reinstate the rolled-back version. The operator has not finished that yet"}
 	}
 	if !rolledBack.MayBeReinstated(w.Now) {
 		return nil
@@ -443,15 +443,19 @@ func (w *World) describeColors() (all []Color) {
 	return all
 }
 
+func (w *World) describePromoted(role string, name string, promoted *v1alpha2.RevisionStatus) Color {
+	color := w.describeColor(role, EnvironmentOf(promoted))
+	color.Name = name
+	color.Digest = promoted.Digest
+	color.RevisionNumber = promoted.RevisionNumber
+	color.Version = promoted.Version
+	color.Authors = promoted.Authors
+	return color
+}
+
 func (w *World) describeActive() Color {
 	active := w.status().Active
-	color := w.describeColor(RoleActive, EnvironmentOf(&active.RevisionStatus))
-	color.Name = summary.VersionsOf(w.status()).Active
-	color.Digest = active.Digest
-	color.RevisionNumber = active.RevisionNumber
-	color.Version = active.Version
-	color.Authors = active.Authors
-
+	color := w.describePromoted(RoleActive, summary.VersionsOf(w.status()).Active, &active.RevisionStatus)
 	color.About = fmt.Sprintf("epoch %d, since %s", active.Epoch, formatTime(active.StartTime.Time))
 	if active.CompletionTime == nil {
 		color.About += ", under observation"
@@ -461,13 +465,7 @@ func (w *World) describeActive() Color {
 
 func (w *World) describePrevious() Color {
 	previous := w.status().Previous
-	color := w.describeColor(RolePrevious, EnvironmentOf(&previous.RevisionStatus))
-	color.Name = summary.VersionsOf(w.status()).Previous
-	color.Digest = previous.Digest
-	color.RevisionNumber = previous.RevisionNumber
-	color.Version = previous.Version
-	color.Authors = previous.Authors
-
+	color := w.describePromoted(RolePrevious, summary.VersionsOf(w.status()).Previous, &previous.RevisionStatus)
 	color.About = "available for a rollback during the observation"
 	if previous.ScaleDownTime != nil {
 		color.About = "available for a rollback until " + formatTime(previous.ScaleDownTime.Time)
@@ -480,12 +478,7 @@ func (w *World) describePrevious() Color {
 
 // describeRedeployed describes the target of a cold rollback, which has taken the idle color.
 func (w *World) describeRedeployed() Color {
-	target := w.status().Active.Retired
-	color := w.describeColor(RolePrevious, EnvironmentOf(target))
-	color.Name = summary.VersionsOf(w.status()).Previous
-	color.Digest = target.Digest
-	color.RevisionNumber = target.RevisionNumber
-	color.Version = target.Version
+	color := w.describePromoted(RolePrevious, summary.VersionsOf(w.status()).Previous, w.status().Active.Retired)
 	color.About = "starting for the requested rollback"
 	return color
 }

@@ -20,8 +20,8 @@ type Others struct {
 	Namespace string
 	// Names are sorted, for example deployment/redis.
 	Names []string
-	// RefusedBy is a policy that denies new ones, or empty.
-	RefusedBy string
+	// DeniedBy is a policy that denies new ones, or empty.
+	DeniedBy string
 	// Unread says why the list may be incomplete, or is empty.
 	Unread string
 }
@@ -31,15 +31,15 @@ func (c *Checkup) checkUnmanagedWorkloads(o *Others) {
 	switch {
 	case o == nil:
 	case len(o.Names) > 0:
-		refused := formatUnlessEmpty(o.RefusedBy, "They keep running, but ApprovalPolicy %s denies their replacements")
+		denied := formatUnlessEmpty(o.DeniedBy, "They keep running, but ApprovalPolicy %s denies their replacements")
 		c.addFinding(GuardOthers, StateWarn, "Namespace %s has Pods that no Release runs: %s. %s",
 			o.Namespace, wording.Few(o.Names, othersShown),
-			cmp.Or(o.Unread, refused, "They can change without approval"))
+			cmp.Or(o.Unread, denied, "They can change without approval"))
 		c.advise("add them to a Release, or to unmanagedWorkloads.except of an ApprovalPolicy; see docs/user-guide/workloads.md", "")
 	case o.Unread != "":
 		c.addFinding(GuardOthers, StateWarn, "%s", o.Unread)
 	default:
-		policy := cmp.Or(formatUnlessEmpty(o.RefusedBy, "ApprovalPolicy %s"), "no policy")
+		policy := cmp.Or(formatUnlessEmpty(o.DeniedBy, "ApprovalPolicy %s"), "no policy")
 		c.addFinding(GuardOthers, StatePass, "Namespace %s has no Pods outside a Release, and %s denies new ones", o.Namespace, policy)
 	}
 }

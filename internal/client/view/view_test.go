@@ -71,7 +71,7 @@ func TestColor(t *testing.T) {
 func TestHistoryOfBreakGlass(t *testing.T) {
 	h := History{Name: "shop", Switches: []v1alpha2.HistoryEntry{
 		{Epoch: 2, BreakGlass: &v1alpha2.BreakGlassUse{By: "erin", Ticket: "INC-1", Reason: "down"}},
-		{Epoch: 1, AskedBy: "dev"},
+		{Epoch: 1, RequestedBy: "dev"},
 	}}
 	if text := h.Text(Style{}); !strings.Contains(text, `break-glass by erin ("INC-1": "down"), not reviewed yet`) || !strings.Contains(text, "requested by dev") {
 		t.Error(text)
@@ -156,7 +156,7 @@ func TestExplainAfterRoleWasRemoved(t *testing.T) {
 	w.Release.Namespace = "shop"
 	w.Release.Annotations = map[string]string{v1alpha2.VotePrefix + "bob": digest, v1alpha2.ReceiptPrefix + "bob": receipt.Format("bob", digest, envelope)}
 	w.Release.Status.Candidate = &v1alpha2.CandidateStatus{Digest: digest, Authors: []string{"dev"}}
-	w.Release.Status.Votes = []v1alpha2.VoteStatus{{Slot: "bob", User: "bob", Decision: "approve", Why: "no rule names bob", Time: &at}}
+	w.Release.Status.Votes = []v1alpha2.VoteStatus{{Key: "bob", User: "bob", Decision: "approve", Message: "no rule names bob", Time: &at}}
 	if e := ReportOf(&w); len(e.Missing) != 1 {
 		t.Errorf("it lacks %+v, want the seat of prod/owner", e.Missing)
 	}
@@ -237,9 +237,9 @@ func TestUndoIsShown(t *testing.T) {
 	if w.Now = w.Now.Add(time.Hour); strings.Contains(ReportOf(w).Text(Style{}), "reinstate") {
 		t.Error("the status offers an undo after its deadline")
 	}
-	st.RolledBack.AskedBy = "erin"
+	st.RolledBack.RequestedBy = "erin"
 	contains(t, ReportOf(w).Text(Style{}), "erin requested to reinstate")
-	st.History = []v1alpha2.HistoryEntry{{Reason: v1alpha2.SwitchReinstate, AskedBy: "erin"}}
+	st.History = []v1alpha2.HistoryEntry{{Reason: v1alpha2.SwitchReinstate, RequestedBy: "erin"}}
 	contains(t, HistoryOf(w).Text(Style{}), "reinstated by erin")
 }
 

@@ -141,7 +141,7 @@ func (e *examination) examineAuthors() {
 		Name: "authors of code", Decision: 1,
 		Says: anApprover + " who wrote the code of an image can approve it",
 	})
-	e.addUnlessPolicy("unknownAuthorPolicy: Deny", func(p approval.Policy) bool { return p.RefuseUnknownAuthor }, Finding{
+	e.addUnlessPolicy("unknownAuthorPolicy: Deny", func(p approval.Policy) bool { return p.DenyUnknownAuthor }, Finding{
 		Name: "unknown authors", Decision: 4,
 		Says: anApprover + " can approve their own change if a pipeline or GitOps tool applies it. " +
 			"Such a change needs one extra approval",
@@ -154,13 +154,13 @@ func (e *examination) examinePods() {
 		Says:   "A new revision starts before it is approved, and can read any Secret of the namespace",
 		Grants: e.whoMay(e.Namespace, writeRevisions...),
 	})
-	refusesOthers := func(p approval.Policy) bool { return p.UnmanagedWorkloads.Action == v1alpha2.DenyUnmanaged }
-	e.addUnlessPolicy("unmanagedWorkloads.action: Deny and requirements.start: AfterApproval", refusesOthers, Finding{
+	deniesOthers := func(p approval.Policy) bool { return p.UnmanagedWorkloads.Action == v1alpha2.DenyUnmanaged }
+	e.addUnlessPolicy("unmanagedWorkloads.action: Deny and requirements.start: AfterApproval", deniesOthers, Finding{
 		Name: "other Pods", Decision: 3,
 		Says:   "People can run Pods outside a Release, or commands in approved Pods",
 		Grants: e.whoMay(e.Namespace, runPods...),
 	})
-	if slices.ContainsFunc(e.Policies, refusesOthers) {
+	if slices.ContainsFunc(e.Policies, deniesOthers) {
 		e.addByRBAC(Finding{
 			Name: "debugging", Decision: 3,
 			Says:   "run commands in approved Pods, with the verb debug on Releases",
@@ -169,7 +169,7 @@ func (e *examination) examinePods() {
 	}
 	for _, policy := range e.Policies {
 		hasExceptions := len(policy.UnmanagedWorkloads.Except) > 0 || e.Now.Before(policy.AdoptionUntil)
-		if refusesOthers(policy) && hasExceptions {
+		if deniesOthers(policy) && hasExceptions {
 			e.addByRBAC(Finding{
 				Name: "exceptions", Decision: 3,
 				Says:   "start the Pods that ApprovalPolicy " + policy.Name + " excepts or adopts, with their own configuration",
@@ -177,8 +177,8 @@ func (e *examination) examinePods() {
 				Remedy: "remove unmanagedWorkloads.except and adoptions from that policy",
 			})
 		}
-		for _, program := range policy.Programs {
-			says := fmt.Sprintf("ApprovalPolicy %s trusts %s with %v", policy.Name, program.User, program.May)
+		for _, automation := range policy.TrustedAutomation {
+			says := fmt.Sprintf("ApprovalPolicy %s trusts %s with %v", policy.Name, automation.User, automation.May)
 			e.ways = append(e.ways, Finding{Name: "automation", State: StateInfo, Says: says})
 		}
 	}

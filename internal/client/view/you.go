@@ -152,7 +152,7 @@ func (w *World) predictVote(you *You, policies []approval.Policy) {
 		you.Why = strings.Join(current.Vetoes, ", ") + " rejected this candidate, so no approval can promote it"
 	case approvals != nil && !withApproval.ApproveFrom.IsZero():
 		you.Why = "An approval would expire before the next change window. Approve after " + formatTime(withApproval.ApproveFrom)
-	case you.Own != nil && (you.Own.Counted || you.Own.Why == ""):
+	case you.Own != nil && (you.Own.Counted || you.Own.Message == ""):
 		// The user has approved. That approval counts, or the operator has not seen it yet.
 	case you.Unsure && candidate.VetoTime != nil:
 		you.Why = "This candidate was rejected, so no approval can promote it"
@@ -175,7 +175,7 @@ func (w *World) approvalSubject() approval.Subject {
 	subject := approval.SubjectOf(w.status(), w.status().Candidate)
 	subject.People = w.People
 	// The condition has the same reason if the list is complete, but a policy denies an unknown author.
-	subject.AuthorsKnown = !approvedHasReason(&w.Release, v1alpha2.ReasonAuthorsUnknown) || approval.DescribeRefusableAuthor(subject) != ""
+	subject.AuthorsKnown = !approvedHasReason(&w.Release, v1alpha2.ReasonAuthorsUnknown) || approval.DescribeDeniableAuthor(subject) != ""
 	return subject
 }
 
@@ -236,9 +236,9 @@ func CandidateVotes(rel *v1alpha2.Release) (all []Vote) {
 		}
 
 		// The status can still describe an earlier vote in the same slot.
-		vote := v1alpha2.VoteStatus{Slot: slot, Decision: string(decision)}
+		vote := v1alpha2.VoteStatus{Key: slot, Decision: string(decision)}
 		for _, seen := range rel.Status.Votes {
-			if seen.Slot != slot || seen.Decision != vote.Decision {
+			if seen.Key != slot || seen.Decision != vote.Decision {
 				continue
 			}
 			if seen.Counted || !seen.Time.Before(&candidate.StartTime) {

@@ -21,8 +21,8 @@ func (s Spec) IsAbsent(workload string) bool {
 //guard:i8
 func (s Spec) withoutTasksOfAbsent(first string) v1alpha2.ReleaseSpec {
 	written := s.Written
-	written.PrePromotionJobs = slices.DeleteFunc(slices.Clone(written.PrePromotionJobs), func(step v1alpha2.PrePromotionJob) bool {
-		return step.IsCommand() && s.IsAbsent(cmp.Or(step.Workload, first))
+	written.PrePromotionJobs = slices.DeleteFunc(slices.Clone(written.PrePromotionJobs), func(job v1alpha2.PrePromotionJob) bool {
+		return job.IsCommand() && s.IsAbsent(cmp.Or(job.Workload, first))
 	})
 	if written.Checks == nil {
 		return written

@@ -246,24 +246,25 @@ func (s Spec) BlueGreen() []Workload {
 	return slices.DeleteFunc(slices.Clone(s.Workloads), func(w Workload) bool { return w.Strategy != v1alpha2.BlueGreen })
 }
 
-// Steps returns the pre-promotion Jobs that run. A Job that references a hook inherits the hook's Pod template, and any limits that it does
-// not set itself. The result omits one whose hook has not been applied, because a first installation runs no pre-upgrade hook either.
+// PrePromotionJobs returns the pre-promotion Jobs that run. A Job that references a hook inherits the hook's Pod template, and any
+// limits that it does not set itself. The result omits one whose hook has not been applied, because a first installation runs no
+// pre-upgrade hook either.
 //
 //guard:i20
-func (s Spec) Steps() (steps []v1alpha2.PrePromotionJob) {
-	for _, step := range s.Written.PrePromotionJobs {
-		if step.JobRef != nil {
-			hook, hasArrived := s.Hooks[step.JobRef.Name]
+func (s Spec) PrePromotionJobs() (jobs []v1alpha2.PrePromotionJob) {
+	for _, job := range s.Written.PrePromotionJobs {
+		if job.JobRef != nil {
+			hook, hasArrived := s.Hooks[job.JobRef.Name]
 			if !hasArrived {
 				continue
 			}
-			step.Job.Template = hook.Template
-			step.Job.TimeoutSeconds = cmp.Or(step.Job.TimeoutSeconds, hook.TimeoutSeconds)
-			step.Job.BackoffLimit = cmp.Or(step.Job.BackoffLimit, hook.BackoffLimit)
+			job.Job.Template = hook.Template
+			job.Job.TimeoutSeconds = cmp.Or(job.Job.TimeoutSeconds, hook.TimeoutSeconds)
+			job.Job.BackoffLimit = cmp.Or(job.Job.BackoffLimit, hook.BackoffLimit)
 		}
-		steps = append(steps, step)
+		jobs = append(jobs, job)
 	}
-	return steps
+	return jobs
 }
 
 // HasUnread reports whether the content of any workload is unknown.

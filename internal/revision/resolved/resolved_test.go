@@ -187,8 +187,8 @@ func TestAnAbsentWorkloadTakesItsChecksCommandsAndServices(t *testing.T) {
 			names = append(names, workload.Name)
 		}
 		names = append(names, "|")
-		for _, step := range spec.Written.PrePromotionJobs {
-			names = append(names, step.Name)
+		for _, job := range spec.Written.PrePromotionJobs {
+			names = append(names, job.Name)
 		}
 		names = append(names, "|")
 		for _, check := range slices.Concat(spec.Checks.PrePromotion, spec.Checks.PostPromotion) {

@@ -38,13 +38,13 @@ func (s Spec) PodTemplates() iter.Seq[PodTemplate] {
 				return
 			}
 		}
-		for _, step := range s.Steps() {
-			if step.IsCommand() {
+		for _, item := range s.PrePromotionJobs() {
+			if item.IsCommand() {
 				continue
 			}
-			template, err := step.Job.PodTemplate()
-			isHook := step.JobRef != nil
-			if err == nil && !yield(PodTemplate{PodTemplateSpec: template, Path: StepTemplatePath(&step), IsHook: isHook}) {
+			template, err := item.Job.PodTemplate()
+			isHook := item.JobRef != nil
+			if err == nil && !yield(PodTemplate{PodTemplateSpec: template, Path: JobTemplatePath(&item), IsHook: isHook}) {
 				return
 			}
 		}
@@ -74,10 +74,10 @@ func (w *Workload) TemplatePath() string {
 	return w.SpecPath() + ".template"
 }
 
-// StepTemplatePath returns the location of the Pod template of a pre-promotion Job that is not just a command.
-func StepTemplatePath(step *v1alpha2.PrePromotionJob) string {
-	if step.JobRef != nil {
-		return "Job " + step.JobRef.Name + ": spec.template"
+// JobTemplatePath returns the location of the Pod template of a pre-promotion Job that is not just a command.
+func JobTemplatePath(job *v1alpha2.PrePromotionJob) string {
+	if job.JobRef != nil {
+		return "Job " + job.JobRef.Name + ": spec.template"
 	}
-	return "spec.prePromotionJobs[name=" + step.Name + "].job.template"
+	return "spec.prePromotionJobs[name=" + job.Name + "].job.template"
 }

@@ -12,9 +12,9 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/countersign/countersign/api/v1alpha2"
+	"github.com/countersign/countersign/internal/revision/prepromotion"
 	"github.com/countersign/countersign/internal/revision/resolved"
 	"github.com/countersign/countersign/internal/revision/speccheck"
-	"github.com/countersign/countersign/internal/revision/stepjob"
 )
 
 func specOf(t *testing.T, text string) (spec v1alpha2.ReleaseSpec) {
@@ -46,7 +46,7 @@ func TestACommandRunsInThePodTemplateOfTheApplication(t *testing.T) {
 	} {
 		spec := specOf(t, withSidecar+"prePromotionJobs: ["+step+"]")
 		before := spec.DeepCopy()
-		job, got := stepjob.Of(resolved.From(&v1alpha2.Release{Spec: spec}, resolved.Objects{}), &spec.PrePromotionJobs[0])
+		job, got := prepromotion.Of(resolved.From(&v1alpha2.Release{Spec: spec}, resolved.Objects{}), &spec.PrePromotionJobs[0])
 		if job != nil {
 			template, _ := job.PodTemplate()
 			c, sidecar := template.Spec.Containers[0], template.Spec.InitContainers[1]

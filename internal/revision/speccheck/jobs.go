@@ -11,8 +11,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/countersign/countersign/api/v1alpha2"
+	"github.com/countersign/countersign/internal/revision/prepromotion"
 	"github.com/countersign/countersign/internal/revision/resolved"
-	"github.com/countersign/countersign/internal/revision/stepjob"
 )
 
 // jobProblems returns the mistakes that a Job can have before and after the switch.
@@ -37,16 +37,16 @@ func jobProblems(field string, c v1alpha2.Check) (problems []string) {
 	return append(problems, jobPodProblems(field, c.Job)...)
 }
 
-// stepsProblems returns the mistakes in the Jobs of steps.
-func stepsProblems(spec resolved.Spec) (problems []string) {
-	for _, step := range spec.Steps() {
-		field := fmt.Sprintf("spec.prePromotionJobs[name=%s]", step.Name)
-		switch job, problem := stepjob.Of(spec, &step); {
+// prePromotionJobProblems returns the mistakes in the pre-promotion Jobs.
+func prePromotionJobProblems(spec resolved.Spec) (problems []string) {
+	for _, item := range spec.PrePromotionJobs() {
+		field := fmt.Sprintf("spec.prePromotionJobs[name=%s]", item.Name)
+		switch job, problem := prepromotion.Of(spec, &item); {
 		case problem != "":
 			problems = append(problems, field+problem)
-		case step.JobRef != nil:
+		case item.JobRef != nil:
 			template, _ := job.PodTemplate() // it comes from a Job
-			problems = append(problems, jobTemplateProblems(resolved.StepTemplatePath(&step), template)...)
+			problems = append(problems, jobTemplateProblems(resolved.JobTemplatePath(&item), template)...)
 		case job != nil:
 			problems = append(problems, jobPodProblems(field, job)...)
 		}
@@ -54,7 +54,7 @@ func stepsProblems(spec resolved.Spec) (problems []string) {
 	return problems
 }
 
-// jobPodProblems returns the mistakes in the Pod template of a check or step.
+// jobPodProblems returns the mistakes in the Pod template of a check or pre-promotion Job.
 func jobPodProblems(field string, job *v1alpha2.JobCheck) []string {
 	template, err := job.PodTemplate()
 	if err != nil {

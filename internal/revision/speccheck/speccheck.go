@@ -47,7 +47,7 @@ func Problems(spec resolved.Spec) []string {
 			"spec.replicas has no effect, because the first workload is a CronJob or has its own replicas; remove it")
 	}
 	problems = append(problems, configProblems(spec)...)
-	problems = append(problems, stepsProblems(spec)...)
+	problems = append(problems, prePromotionJobProblems(spec)...)
 	return append(problems, checksProblems(spec)...)
 }
 

@@ -22,7 +22,7 @@ func PauseSources(in *world.World, out *effect.Output, promoted Promoted) {
 	for _, former := range in.FormerSources {
 		releaseFormerSource(in, out, promoted, former)
 	}
-	hasRefusedSource := slices.ContainsFunc(in.BlueGreenSources(), in.RefusesRecreate)
+	hasDeniedSource := slices.ContainsFunc(in.BlueGreenSources(), in.RejectsRecreate)
 	for i := range in.Sources {
 		source := &in.Sources[i]
 		if source.PausedByRelease() {
@@ -35,7 +35,7 @@ func PauseSources(in *world.World, out *effect.Output, promoted Promoted) {
 		switch {
 		case isMissing:
 			out.WakeBy(in.Now.Add(world.PollInterval))
-		case hasRefusedSource && !world.HasPromoted(promoted.Active, source.Name):
+		case hasDeniedSource && !world.HasPromoted(promoted.Active, source.Name):
 			// The team keeps its Deployment as it is.
 		case mayHaveTraffic && mayBeRollingOut:
 			out.WakeBy(in.Now.Add(world.FastPollInterval))

@@ -41,7 +41,7 @@ func Choose(w *world.World) world.Newest {
 		written.Apply.HookHashes[name] = write.Hash
 	}
 
-	if restored, isRestored := withStepsOfRollbackTarget(w, written); isRestored {
+	if restored, isRestored := withJobsOfRollbackTarget(w, written); isRestored {
 		return restored
 	}
 	return chooseHooks(w, withConfig(w, written, nil))
@@ -168,15 +168,15 @@ func withHooksOf(w *world.World, newest world.Newest, known *revision.Revision) 
 	return withConfig(w, newest, kept)
 }
 
-// If the Release is not in the chart, helm rollback restores the other objects, but leaves the steps in the Release. A rollback runs no
-// steps, so they must not turn the previous revision into a candidate. withStepsOfRollbackTarget returns a spec with the steps of the
-// previous revision, if nothing else differs from that revision.
+// If the Release is not in the chart, helm rollback restores the other objects, but leaves the pre-promotion Jobs in the Release. A
+// rollback runs no Jobs, so they must not turn the previous revision into a candidate. withJobsOfRollbackTarget returns a spec with
+// the Jobs of the previous revision, if nothing else differs from that revision.
 //
-// For example, v1 has no steps, and the active revision v2 added the step migrate. After helm rollback, the Deployment is
-// that of v1, and the Release is still that of v2. The result then has no steps, and the SpecHash and RevisionHash of v1.
+// For example, v1 has no pre-promotion Jobs, and the active revision v2 added the Job migrate. After helm rollback, the Deployment is
+// that of v1, and the Release is still that of v2. The result then has no Jobs, and the SpecHash and RevisionHash of v1.
 //
 //guard:i1
-func withStepsOfRollbackTarget(w *world.World, written world.Newest) (restored world.Newest, isRestored bool) {
+func withJobsOfRollbackTarget(w *world.World, written world.Newest) (restored world.Newest, isRestored bool) {
 	status := &w.Release.Status
 	if status.Active == nil {
 		return world.Newest{}, false
@@ -205,7 +205,7 @@ func withStepsOfRollbackTarget(w *world.World, written world.Newest) (restored w
 }
 
 // rollbackRestoresObjects reports whether helm rollback would change anything that a revision consists of. It sends no hooks. If only
-// the steps separate two revisions, the objects fit both of them, and so do not show a rollback.
+// the pre-promotion Jobs separate two revisions, the objects fit both of them, and so do not show a rollback.
 //
 //guard:i1
 func rollbackRestoresObjects(w *world.World, from *v1alpha2.RevisionStatus, to *revision.Revision) bool {

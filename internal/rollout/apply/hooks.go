@@ -16,7 +16,7 @@ import (
 	"github.com/countersign/countersign/internal/workload/hook"
 )
 
-// hookWrites returns the creation of each hook that the spec uses: the Jobs of its steps, and their ConfigMaps and Secrets. They
+// hookWrites returns the creation of each hook that the spec uses: the Jobs that it references, and their ConfigMaps and Secrets. They
 // are sorted by kind and name.
 func hookWrites(w *world.World) (writes []world.HookWrite) {
 	byObject := map[v1alpha2.ConfigRef]world.HookWrite{}

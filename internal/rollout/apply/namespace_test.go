@@ -45,7 +45,7 @@ type namespace struct {
 }
 
 // newNamespace has a Release with some steps, and its Deployment with the image shop:v1.
-func newNamespace(t *testing.T, steps ...v1alpha2.PrePromotionJob) *namespace {
+func newNamespace(t *testing.T, jobs ...v1alpha2.PrePromotionJob) *namespace {
 	return &namespace{
 		t:   t,
 		now: noon,
@@ -54,7 +54,7 @@ func newNamespace(t *testing.T, steps ...v1alpha2.PrePromotionJob) *namespace {
 			Spec: v1alpha2.ReleaseSpec{
 				Services:         []v1alpha2.ServiceRef{{Name: "shop"}},
 				Workloads:        []v1alpha2.WorkloadRef{{Name: "shop"}},
-				PrePromotionJobs: steps,
+				PrePromotionJobs: jobs,
 			},
 		},
 		pod:       podOf("shop:v1"),

@@ -12,7 +12,7 @@
 //	Advance           selects the candidate, and deploys it          select.go, halt.go, pins.go, deploy.go, digest.go
 //	StopIfUnapproved  stops Pods that may run only when approved     start.go
 //	RunChecks         tests the Pods                                 checks.go, ports.go, jobs.go
-//	Proceed           does what the gate permits                     steps.go, start.go, inplace.go, size.go
+//	Proceed           does what the gate permits                     prepromotion.go, start.go, inplace.go, size.go
 //
 // A candidate has two hashes. The revision hash covers the spec with the data of its ConfigMaps and Secrets, and is known
 // immediately. The digest identifies everything that an approval covers. Mutating admission controllers can change a Pod
@@ -65,20 +65,21 @@ type State struct {
 	usedCauses []string
 	// Checks are the results of the prePromotion checks.
 	Checks checklist.List
-	// Steps is the next status.prePromotionJobs. It keeps the Jobs of an earlier candidate until a newer one starts its first Job.
-	Steps []v1alpha2.PrePromotionJobStatus
+	// PrePromotionJobs is the next status.prePromotionJobs. It keeps the Jobs of an earlier candidate until a newer one starts its
+	// first Job.
+	PrePromotionJobs []v1alpha2.PrePromotionJobStatus
 
 	// The status does not store the fields below. They describe only this decision.
 
 	// Sealed is the content behind the digest that this decision has computed, or nil. Its ControllerRevision may not exist yet.
 	Sealed *revision.Stored
 
-	// GateIsOpenForStep is true while the gate is open for the next pre-promotion Job.
-	GateIsOpenForStep bool
-	// startsIrreversibleStep is true if this decision starts a step of an irreversible candidate.
-	startsIrreversibleStep bool
-	// stepHasJustSucceeded is true if this decision is the first to see the success of a step.
-	stepHasJustSucceeded bool
+	// GateIsOpenForJob is true while the gate is open for the next pre-promotion Job.
+	GateIsOpenForJob bool
+	// startsIrreversibleJob is true if this decision starts a pre-promotion Job of an irreversible candidate.
+	startsIrreversibleJob bool
+	// jobHasJustSucceeded is true if this decision is the first to see the success of a pre-promotion Job.
+	jobHasJustSucceeded bool
 	// faults are what the inspection of the Release has found for people to fix.
 	faults []*effect.Wait
 	// replacesPrevious is true if this decision replaces the Deployment of the previous revision.
@@ -106,7 +107,7 @@ func FromStatus(in *world.World, services traffic.State, active serving.State) S
 		sourceUIDs:       stored.SourceUIDs,
 		usedCauses:       stored.UsedCauses,
 		Checks:           checklist.FromStatus(stored, v1alpha2.StagePrePromotion),
-		Steps:            stored.PrePromotionJobs,
+		PrePromotionJobs: stored.PrePromotionJobs,
 	}
 	c.copyBeforeChange()
 	return c
@@ -117,7 +118,7 @@ func FromStatus(in *world.World, services traffic.State, active serving.State) S
 func FollowSwitch(in *world.World, services traffic.State, active serving.State) State {
 	c := FromStatus(in, services, active)
 	c.followCompletedSwitch()
-	c.readStepResults()
+	c.readJobResults()
 	return c
 }
 
@@ -159,8 +160,8 @@ func Advance(in *world.World, faults []*effect.Wait, services traffic.State, act
 
 // Permits are what the gate allows the candidate to do in this decision.
 type Permits struct {
-	// RunSteps is nil while the gate is closed for pre-promotion Jobs.
-	RunSteps *effect.VerifyGate
+	// RunJobs is nil while the gate is closed for pre-promotion Jobs.
+	RunJobs *effect.VerifyGate
 	// StartPods is nil while the gate is closed for Pods that start after the approval.
 	StartPods *effect.VerifyGate
 	// StartInPlace is nil while the gate is closed for new in-place workloads. IsClosed is true if those that run have to end.
@@ -177,7 +178,7 @@ type Permits struct {
 func Proceed(c State, permits Permits) State {
 	c.copyBeforeChange()
 	c.reportIgnoredRequests(permits.IgnoredRequests)
-	c.runStepsIfPermitted(permits.RunSteps)
+	c.runJobsIfPermitted(permits.RunJobs)
 	c.startPodsIfPermitted(permits.StartPods)
 	c.runNewInPlaceIfPermitted(permits)
 	if permits.ScaleUp {
@@ -191,7 +192,7 @@ func Proceed(c State, permits Permits) State {
 func (c *State) copyBeforeChange() {
 	c.Status = c.Status.DeepCopy()
 	c.Checks = slices.Clone(c.Checks)
-	c.Steps = slices.Clone(c.Steps)
+	c.PrePromotionJobs = slices.Clone(c.PrePromotionJobs)
 }
 
 // Output returns the writes, events and faults that this stage has decided so far.
@@ -207,7 +208,7 @@ func (c *State) FillStatus(status *v1alpha2.ReleaseStatus) {
 	status.SourceUIDs = c.sourceUIDs
 	status.UsedCauses = c.usedCauses
 	status.UsedHooks = c.usedHooks()
-	status.PrePromotionJobs = c.Steps
+	status.PrePromotionJobs = c.PrePromotionJobs
 }
 
 // usedHooks returns the next status.usedHooks. New hooks count as used only when a revision of the status has them. A spec with a
@@ -229,11 +230,11 @@ func (c *State) IdleColor() v1alpha2.Color { return c.in.IdleColor(c.serving.Act
 // IdleColorUse tells stage serving how the candidate uses the idle color.
 func (c *State) IdleColorUse() effect.IdleColorUse {
 	use := effect.IdleColorUse{
-		Idle:                   c.IdleColor(),
-		MayChange:              c.MayChangeIdleColor(),
-		ReplacesPrevious:       c.replacesPrevious,
-		StartsIrreversibleStep: c.startsIrreversibleStep,
-		StoppedSince:           c.stoppedSince(),
+		Idle:                  c.IdleColor(),
+		MayChange:             c.MayChangeIdleColor(),
+		ReplacesPrevious:      c.replacesPrevious,
+		StartsIrreversibleJob: c.startsIrreversibleJob,
+		StoppedSince:          c.stoppedSince(),
 	}
 	if c.Status != nil {
 		hasStarted := c.Status.Size == v1alpha2.FullSize && c.environment().WantsPods()

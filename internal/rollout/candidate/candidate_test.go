@@ -434,7 +434,7 @@ var tables = Tables[*State](func(p *Case) *State {
 
 func TestAnAdoptionExcusesAConfigMapThatReturns(t *testing.T) {
 	returns := func(p *Case) {
-		p.Policies[0].RefuseUnknownAuthor = true
+		p.Policies[0].DenyUnknownAuthor = true
 		p.Policies[0].AdoptionUntil = Ago(-60).Time
 		p.Revisions[0].Stored.Config = SettingsOnly
 		p.Status.Candidate.Config = SettingsOnly

@@ -28,15 +28,15 @@ func RunChecks(c State, active serving.State) State {
 	if active.Output().FirstWait(effect.Blocker) != nil {
 		c.Status.ProgressTime = nil // People have to fix the copy of the adopted Pods.
 	}
-	if c.IsRunningSteps() {
-		c.Status.ProgressTime = nil // Steps have their own timeouts, and only checks after the steps count.
+	if c.IsRunningJobs() {
+		c.Status.ProgressTime = nil // Jobs have their own timeouts, and only checks after them count.
 		return c
 	}
 	if c.in.NotInIndex {
 		c.Status.ProgressTime = nil // The admission policies do not protect its workloads yet, which is no fault of the candidate.
 		return c
 	}
-	if c.stepHasJustSucceeded && c.Status.Size == v1alpha2.PreviewSize {
+	if c.jobHasJustSucceeded && c.Status.Size == v1alpha2.PreviewSize {
 		return c // Proceed may give the candidate its full size first, so that the checks run only once more.
 	}
 

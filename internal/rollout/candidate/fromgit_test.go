@@ -82,11 +82,11 @@ func TestAttestedManifestsNameTheAuthorsBehindATool(t *testing.T) {
 		{"Pods use an object without a copy", All(synced, func(p *Case) { p.Config.Live = []v1alpha2.ConfigRef{{Kind: v1alpha2.Secret, Name: "live"}} }), "NotCopied"},
 		{"the tool wrote the other template of the old Pods", adopting, "Changed"},
 		{"the first use", All(synced, func(p *Case) { p.Status.Active.Commits = nil }), "one more"},
-		{"an override", All(synced, func(p *Case) { p.Release.Spec.Irreversible = true }), "Program"},
-		{"another namespace", statement(func(s *attestation.Statement) { s.Subject[0].Name = "release:staging/shop" }), "Program"},
-		{"another Release", statement(func(s *attestation.Statement) { s.Subject[0].Name = "release:prod/cart" }), "Program"},
-		{"an old commit", statement(func(s *attestation.Statement) { s.Predicate.Changes = s.Predicate.Changes[:1] }), "Program"},
-		{"the key of a policy for images", All(synced, func(p *Case) { p.Attestations.Found[0].Keys = []string{"other"} }), "Program"},
+		{"an override", All(synced, func(p *Case) { p.Release.Spec.Irreversible = true }), "Automation"},
+		{"another namespace", statement(func(s *attestation.Statement) { s.Subject[0].Name = "release:staging/shop" }), "Automation"},
+		{"another Release", statement(func(s *attestation.Statement) { s.Subject[0].Name = "release:prod/cart" }), "Automation"},
+		{"an old commit", statement(func(s *attestation.Statement) { s.Predicate.Changes = s.Predicate.Changes[:1] }), "Automation"},
+		{"the key of a policy for images", All(synced, func(p *Case) { p.Attestations.Found[0].Keys = []string{"other"} }), "Automation"},
 		{"no policy requires it", All(synced, func(p *Case) { p.Policies[0].Attestations.Manifests = false }), "one more"},
 		{"a new leader has not read it yet", All(synced, func(p *Case) {
 			p.Attestations = provenance.Attestations{Unread: 1}

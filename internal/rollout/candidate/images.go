@@ -188,7 +188,7 @@ func (c *State) resolveTags(environment world.Environment) (areResolved bool) {
 }
 
 // inheritImages takes the image digests from the Deployment of an earlier candidate with the same content. The new
-// candidate keeps these Pods, so no first Pod resolves its tags. Its in-place workloads and steps need the digests too.
+// candidate keeps these Pods, so no first Pod resolves its tags. Its in-place workloads and pre-promotion Jobs need the digests too.
 //
 //guard:i1
 func (c *State) inheritImages() {

@@ -77,10 +77,10 @@ func (c *State) mayBeNeeded(workload v1alpha2.Workload) bool {
 	return v1alpha2.ServesTraffic(c.in.SpecServices(), workload.Name)
 }
 
-// inPlaceMayPrecedeNextStep keeps the order of Helm, which starts a new Deployment after its pre-upgrade hooks, and before the others.
-func (c *State) inPlaceMayPrecedeNextStep() bool {
-	next := c.nextStep()
-	return next == nil || slices.ContainsFunc(c.in.Hooks.OfSteps, func(stored hook.Stored) bool {
+// inPlaceMayPrecedeNextJob keeps the order of Helm, which starts a new Deployment after its pre-upgrade hooks, and before the others.
+func (c *State) inPlaceMayPrecedeNextJob() bool {
+	next := c.nextJob()
+	return next == nil || slices.ContainsFunc(c.in.Hooks.Referenced, func(stored hook.Stored) bool {
 		return stored.IsAfterUpgrade && next.JobRef.Matches(stored.Job)
 	})
 }
@@ -100,8 +100,8 @@ func (c *State) runNewInPlaceIfPermitted(permits Permits) {
 		return
 	}
 
-	isReadyToSwitch := c.Status.TestTime != nil && c.Status.Size == v1alpha2.FullSize && c.StepsDone()
-	startsWithApproval := c.in.StartsAfterApproval() && c.inPlaceMayPrecedeNextStep()
+	isReadyToSwitch := c.Status.TestTime != nil && c.Status.Size == v1alpha2.FullSize && c.JobsDone()
+	startsWithApproval := c.in.StartsAfterApproval() && c.inPlaceMayPrecedeNextJob()
 	for _, workload := range c.newInPlace() {
 		switch {
 		case isReadyToSwitch && c.takesOverTraffic(workload):
@@ -205,7 +205,7 @@ func (c *State) adviceOnHeldWork() string {
 			held = append(held, "the new workload "+workload.Name)
 		}
 	}
-	if next := c.nextStep(); next != nil && len(c.in.Config.Live) > 0 {
+	if next := c.nextJob(); next != nil && len(c.in.Config.Live) > 0 {
 		held = append(held, "pre-promotion Job "+next.Name)
 	}
 	if len(held) == 0 {

@@ -242,8 +242,8 @@ func (c *State) readPins() (result pins) {
 //
 //guard:i1
 func (c *State) judgePinJob(job *world.Job, pod corev1.PodSpec) (images []string, failure string) {
-	if job == nil && c.in.RefusedWrite != "" {
-		return nil, ": " + c.in.RefusedWrite
+	if job == nil && c.in.DeniedWrite != "" {
+		return nil, ": " + c.in.DeniedWrite
 	}
 	if job == nil {
 		return nil, ""

@@ -16,14 +16,14 @@ import (
 	"github.com/countersign/countersign/internal/text/wording"
 )
 
-// reinstateWindow is how long a person can undo a rollback.
+// reinstateWindow is how long a person can reinstate a rolled-back revision.
 const reinstateWindow = 24 * time.Hour
 
-// reinstateAttemptOffset keeps the attempts of an undo apart from those before the promotion, which had the same digest.
+// reinstateAttemptOffset keeps the attempts of a reinstatement apart from those before the promotion, which had the same digest.
 // Their Jobs would otherwise have the same names.
 const reinstateAttemptOffset = 1000
 
-// rememberRolledBackRevision stores the revision that a rollback replaced. People can undo a rollback once for each promotion.
+// rememberRolledBackRevision stores the revision that a rollback replaced. People can reinstate it once for each promotion.
 //
 //guard:i1
 func (c *State) rememberRolledBackRevision(failed *v1alpha2.ActiveStatus, rollback *v1alpha2.SwitchStatus) {
@@ -43,7 +43,7 @@ func (c *State) rememberRolledBackRevision(failed *v1alpha2.ActiveStatus, rollba
 //
 //guard:i1
 func (c *State) IsReinstating() bool {
-	reinstatementIsRequested := c.RolledBack != nil && c.RolledBack.AskedBy != ""
+	reinstatementIsRequested := c.RolledBack != nil && c.RolledBack.RequestedBy != ""
 	return reinstatementIsRequested && c.Status != nil && c.Status.Digest == c.RolledBack.Digest && c.Status.Halted == nil
 }
 
@@ -74,8 +74,8 @@ func (c *State) forbidReinstatementIfVetoed() {
 	}
 }
 
-// reinstateIfRequested makes the revision that was rolled back the candidate again, if the undo annotation names it. The operator
-// then deploys and tests it like each candidate, but needs no votes. The undo ends if its request no longer counts.
+// reinstateIfRequested makes the revision that was rolled back the candidate again, if the reinstate annotation names it. The operator
+// then deploys and tests it like each candidate, but needs no votes. The reinstatement ends if its request no longer counts.
 //
 //guard:i1
 func (c *State) reinstateIfRequested() {
@@ -84,7 +84,7 @@ func (c *State) reinstateIfRequested() {
 		return
 	}
 
-	// Only a person may undo, so a request counts only if the webhook has seen who made it.
+	// Only a person may reinstate, so a request counts only if the webhook has seen who made it.
 	requester := ""
 	if c.in.Release.Annotations[v1alpha2.ReinstateAnnotation] == rolledBack.Digest {
 		requester = c.in.AnnotationWriter(v1alpha2.ReinstateAnnotation)
@@ -94,26 +94,26 @@ func (c *State) reinstateIfRequested() {
 		c.out.WakeBy(rolledBack.ReinstateDeadline.Time)
 	}
 
-	// End an undo in progress. An attestation or a policy can show later that the person is an author.
-	if c.IsReinstating() && approval.WhyAuthorCannotReinstate(c.in.Policies, rolledBack, c.Status, rolledBack.AskedBy).Reason != "" {
-		c.haltReinstatement(rolledBack.AskedBy + " cannot reinstate the version, because they are an author")
+	// End a reinstatement in progress. An attestation or a policy can show later that the person is an author.
+	if c.IsReinstating() && approval.WhyAuthorCannotReinstate(c.in.Policies, rolledBack, c.Status, rolledBack.RequestedBy).Reason != "" {
+		c.haltReinstatement(rolledBack.RequestedBy + " cannot reinstate the version, because they are an author")
 	}
 	if !hasRequest {
 		if c.IsReinstating() {
 			c.haltReinstatement("The request to reinstate the version was withdrawn or has expired")
 		}
-		rolledBack.AskedBy = ""
+		rolledBack.RequestedBy = ""
 		return
 	}
 
-	// Start an undo.
-	if rolledBack.AskedBy != "" {
+	// Start a reinstatement.
+	if rolledBack.RequestedBy != "" {
 		return // This request has already started one. Each request gets one try.
 	}
 	if blocker, advice := c.reinstateBlocker(requester); blocker != "" {
-		refusal := effect.NewWait(v1alpha2.ReasonRollbackImpossible,
+		denial := effect.NewWait(v1alpha2.ReasonRollbackImpossible,
 			"The operator cannot reinstate the version, as %s requested, because %s", requester, blocker)
-		c.out.Report(effect.Refusal, refusal).
+		c.out.Report(effect.Denial, denial).
 			Advise("%s", advice).
 			Advise("To withdraw the request: %s", c.in.AnnotateCommand(v1alpha2.ReinstateAnnotation+"-"))
 		return
@@ -128,7 +128,7 @@ func (c *State) reinstateIfRequested() {
 //guard:i1
 func (c *State) startReinstatement(requester string) {
 	rolledBack := c.RolledBack
-	rolledBack.AskedBy = requester
+	rolledBack.RequestedBy = requester
 
 	cand := c.Status
 	cand.Digest = rolledBack.Digest
@@ -150,15 +150,16 @@ func (c *State) haltReinstatement(why string) {
 	c.haltCandidate(v1alpha2.ReasonRolledBack, text.Sentences(why, adviceAfterRollback))
 }
 
-// A person can request the undo first, and apply the spec of that revision afterward. specHasJustReturned reports whether that
-// apply has only just happened. The undo then waits for the rest of the apply, and until the status no longer has the replaced candidate.
+// A person can request the reinstatement first, and apply the spec of that revision afterward. specHasJustReturned reports whether that
+// apply has only just happened. The reinstatement then waits for the rest of the apply, and until the status no longer has the
+// replaced candidate.
 func (c *State) specHasJustReturned() bool {
 	stored := c.in.Release.Status.Candidate
 	replacesStored := stored != nil && stored.RevisionHash != c.Status.RevisionHash
 	return c.WaitsForRestOfApply() || replacesStored
 }
 
-// reinstateBlocker says why the operator cannot undo the rollback. It is empty if the operator can.
+// reinstateBlocker says why the operator cannot reinstate the revision. It is empty if the operator can.
 //
 //guard:i1
 func (c *State) reinstateBlocker(requester string) (blocker, advice string) {
@@ -166,10 +167,10 @@ func (c *State) reinstateBlocker(requester string) (blocker, advice string) {
 	portHashes := c.in.PortHashes(c.in.SpecServices())
 	hasOtherPorts := func(ref v1alpha2.ServiceRef) bool { return portHashes[ref.Name] != rolledBack.PortHashes[ref.Name] }
 
-	refusal := approval.WhyAuthorCannotReinstate(c.in.Policies, rolledBack, c.Status, requester)
+	denial := approval.WhyAuthorCannotReinstate(c.in.Policies, rolledBack, c.Status, requester)
 	switch {
-	case refusal.Reason != "":
-		return refusal.Reason, "Ask an approver who is not an author to request it again"
+	case denial.Reason != "":
+		return denial.Reason, "Ask an approver who is not an author to request it again"
 	case c.Status == nil || c.Status.RevisionHash != rolledBack.RevisionHash || c.in.RevisionHash != rolledBack.RevisionHash:
 		return "the spec or its configuration has changed since",
 			"Apply the spec and the configuration of the revision that was rolled back"
@@ -183,8 +184,8 @@ func (c *State) reinstateBlocker(requester string) (blocker, advice string) {
 	return "", ""
 }
 
-// ReinstatesWithOtherPorts reports whether an undo would give a Service ports that the rolled-back revision did not have.
-// The operator does not compute the digest of an undo again, so the digest would not show that change.
+// ReinstatesWithOtherPorts reports whether a reinstatement would give a Service ports that the rolled-back revision did not have.
+// The operator does not compute the digest of a reinstatement again, so the digest would not show that change.
 //
 //guard:i1
 func (c *State) ReinstatesWithOtherPorts() bool {

@@ -21,7 +21,7 @@ func (c *State) WaitsForApprovalToStart() bool {
 	return c.Status != nil && c.Status.Size == v1alpha2.NoSize
 }
 
-// NeedsPermitToStart reports whether only startPodsIfPermitted may give the candidate Pods. An undo needs a permit under
+// NeedsPermitToStart reports whether only startPodsIfPermitted may give the candidate Pods. A reinstatement needs a permit under
 // each policy, because the operator has to store its AuditRecord before its Pods start.
 //
 //guard:i22

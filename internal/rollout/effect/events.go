@@ -31,10 +31,10 @@ const (
 	EventApprovalCounted      = "ApprovalCounted"
 	EventApprovalIgnored      = "ApprovalIgnored"
 	EventReleaseApproved      = "ReleaseApproved"
-	EventStepStarted          = "StepStarted"
-	EventStepSucceeded        = "StepSucceeded"
-	EventStepInterrupted      = "StepInterrupted"
-	EventStepFailed           = "StepFailed"
+	EventJobStarted           = "JobStarted"
+	EventJobSucceeded         = "JobSucceeded"
+	EventJobInterrupted       = "JobInterrupted"
+	EventJobFailed            = "JobFailed"
 	EventBreakGlassUsed       = "BreakGlassUsed"
 	EventBreakGlassIgnored    = "BreakGlassIgnored"
 	EventBreakGlassReviewed   = "BreakGlassReviewed"
@@ -65,13 +65,13 @@ const (
 	EventApplicationKept      = "ApplicationKept"
 	EventRiskDetected         = "RiskDetected"
 	EventStalled              = "Stalled"
-	EventWriteRefused         = "WriteRefused"
+	EventWriteDenied          = "WriteDenied"
 )
 
-// WriteRefusedEvent reports that the API server rejects a write for a reason that a retry does not
+// WriteDeniedEvent reports that the API server rejects a write for a reason that a retry does not
 // fix.
-func WriteRefusedEvent(why string) Event {
-	return Event{Warning: true, Reason: EventWriteRefused, Message: wording.OneLine(why) +
+func WriteDeniedEvent(why string) Event {
+	return Event{Warning: true, Reason: EventWriteDenied, Message: wording.OneLine(why) +
 		". The operator keeps retrying. Check the ResourceQuota, LimitRange and admission policies of the namespace"}
 }
 
@@ -160,23 +160,23 @@ func EventExplanations() []Explanation {
 			Next:   nothingToDo,
 		},
 		{
-			Reason: EventStepStarted,
+			Reason: EventJobStarted,
 			Means:  "The gate is open, and the operator starts a pre-promotion Job, such as a migration.",
 			Next:   nothingToDo,
 		},
 		{
-			Reason: EventStepSucceeded,
+			Reason: EventJobSucceeded,
 			Means:  "A pre-promotion Job succeeded. The operator does not rerun it for this digest.",
 			Next:   nothingToDo,
 		},
 		{
-			Reason: EventStepInterrupted,
+			Reason: EventJobInterrupted,
 			Means: "A pre-promotion Job's Pod was deleted or evicted before the operator saw its result. " +
 				"The Job reruns, and approvals remain valid.",
 			Next: "If this repeats, find out what stops the Pods. The fifth run is the last.",
 		},
 		{
-			Reason: EventStepFailed,
+			Reason: EventJobFailed,
 			Means:  "A pre-promotion Job failed or timed out, or its result is unknown. The operator does not retry it.",
 			Next:   "Read status.prePromotionJobs, and find out what the Job has changed. Then apply a new revision, or retry.",
 		},
@@ -353,7 +353,7 @@ func EventExplanations() []Explanation {
 			Next:   "Follow the message. " + seeDetails,
 		},
 		{
-			Reason: EventWriteRefused,
+			Reason: EventWriteDenied,
 			Means:  "The API server rejects a write by the operator, for example because of a quota or another admission policy.",
 			Next:   "Fix the cause in the message. The operator retries automatically.",
 		},

@@ -20,7 +20,7 @@ import (
 	"github.com/countersign/countersign/internal/text/wording"
 )
 
-// Each Job, of a check or of a step, starts with two decisions:
+// Each check Job and pre-promotion Job starts with two decisions:
 //
 //	write its name to the status, and create it suspended
 //	write its UID to the status, and resume it
@@ -57,8 +57,8 @@ type CreateJob struct {
 
 // Label returns the label that identifies the check or pre-promotion Job that a Job and its Pods run.
 func (c CreateJob) Label() (key, value string) {
-	if c.Step != "" {
-		return v1alpha2.StepLabel, c.Step
+	if c.PrePromotionJob != "" {
+		return v1alpha2.PrePromotionJobLabel, c.PrePromotionJob
 	}
 	return v1alpha2.CheckLabel, c.Check
 }
@@ -94,7 +94,7 @@ func (plan JobPlan) NewJobStatus(rel *v1alpha2.Release, number int32) v1alpha2.J
 	run := jobrun.Run{
 		Release: rel.Name,
 		UID:     string(rel.UID),
-		Check:   cmp.Or(plan.Step, plan.Check),
+		Check:   cmp.Or(plan.PrePromotionJob, plan.Check),
 		Digest:  plan.Digest,
 		Attempt: plan.Attempt,
 		Epoch:   plan.Epoch,
@@ -210,8 +210,8 @@ func (o *Output) launchCheck(plan JobPlan, check *v1alpha2.CheckStatus) {
 	if write != nil {
 		o.DoLast(write)
 		check.Message = fmt.Sprintf("The operator starts Job %s", check.Job.Name)
-		if o.in.RefusedWrite != "" {
-			problem = fmt.Sprintf("The operator cannot start Job %s: %s", check.Job.Name, o.in.RefusedWrite)
+		if o.in.DeniedWrite != "" {
+			problem = fmt.Sprintf("The operator cannot start Job %s: %s", check.Job.Name, o.in.DeniedWrite)
 		}
 	}
 	if problem != "" {

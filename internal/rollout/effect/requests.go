@@ -18,10 +18,10 @@ type SwitchRequest struct {
 	Message string
 	// NewPods is true if the target has had no traffic since its Pods were replaced (see Decision.ColorToReread).
 	NewPods bool
-	// Request, AskedBy and Evidence are as in the status.
-	Request  v1alpha2.RollbackRequest
-	AskedBy  string
-	Evidence v1alpha2.RollbackEvidence
+	// Request, RequestedBy and Evidence are as in the status.
+	Request     v1alpha2.RollbackRequest
+	RequestedBy string
+	Evidence    v1alpha2.RollbackEvidence
 	// BreakGlass is the break-glass request that allows a promotion, or nil.
 	BreakGlass *approval.BreakGlassRequest
 }
@@ -48,8 +48,8 @@ type IdleColorUse struct {
 	IsPreview bool
 	// Unapproved is true while the gate is closed for such a candidate.
 	Unapproved bool
-	// StartsIrreversibleStep is true if this decision starts a pre-promotion Job of an irreversible candidate.
-	StartsIrreversibleStep bool
+	// StartsIrreversibleJob is true if this decision starts a pre-promotion Job of an irreversible candidate.
+	StartsIrreversibleJob bool
 	// StoppedSince is when the revision in the idle color failed, or a user stopped it. It is zero otherwise.
 	StoppedSince time.Time
 }

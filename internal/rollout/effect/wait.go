@@ -39,8 +39,8 @@ type Severity int
 const (
 	// Warning is a risk that stops nothing. It appears in status.warnings, and once as an event.
 	Warning Severity = iota
-	// Refusal is a user's request that the operator cannot carry out. Everything else continues.
-	Refusal
+	// Denial is a user's request that the operator cannot carry out. Everything else continues.
+	Denial
 	// Alarm is a fault that does not prevent a promotion, because a promotion may fix it.
 	Alarm
 	// Blocker is a fault that prevents a promotion.

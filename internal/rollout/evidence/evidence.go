@@ -19,7 +19,7 @@ import (
 	"github.com/countersign/countersign/internal/rollout/world"
 )
 
-// collectEvidence returns who wrote, tested and approved the candidate. An undo has no evidence, because the record of the
+// collectEvidence returns who wrote, tested and approved the candidate. A reinstatement has no evidence, because the record of the
 // earlier promotion has it.
 //
 //guard:i22
@@ -126,7 +126,7 @@ func (t *tracker) describeUnknownAuthor(cand *v1alpha2.CandidateStatus) string {
 	}
 	for _, author := range cand.Authors {
 		if !t.in.People.IsPerson(author) && !approval.ManifestsAttested(cand.Provenance) {
-			return (&v1alpha2.UnknownAuthor{Cause: v1alpha2.CauseProgram, Name: author}).String()
+			return (&v1alpha2.UnknownAuthor{Cause: v1alpha2.CauseAutomation, Name: author}).String()
 		}
 	}
 	for _, contributor := range cand.Contributors {
@@ -169,7 +169,8 @@ func HasOutdatedPolicies(r *record.Record, policies []approval.Policy) bool {
 	return evidence != nil && !slices.EqualFunc(evidence.PolicyContents, policies, isUnchanged)
 }
 
-// addResults adds the results of the checks and steps of the candidate. It leaves out the messages of Jobs, because logs can hold secrets.
+// addResults adds the results of the checks and pre-promotion Jobs of the candidate. It leaves out the messages of Jobs, because
+// logs can hold secrets.
 func (t *tracker) addResults(evidence *record.Evidence) {
 	digest := t.after.Candidate.Digest
 	evidence.Tested = t.after.Candidate.TestTime != nil && t.in.HasColors()
@@ -183,10 +184,10 @@ func (t *tracker) addResults(evidence *record.Evidence) {
 		}
 		evidence.Checks = append(evidence.Checks, result)
 	}
-	for _, step := range t.after.PrePromotionJobs {
-		if step.Digest == digest && step.CompletionTime != nil {
-			result := record.Result{Name: step.Name, State: string(step.State), Time: step.CompletionTime.UTC()}
-			evidence.Steps = append(evidence.Steps, result)
+	for _, job := range t.after.PrePromotionJobs {
+		if job.Digest == digest && job.CompletionTime != nil {
+			result := record.Result{Name: job.Name, State: string(job.State), Time: job.CompletionTime.UTC()}
+			evidence.PrePromotionJobs = append(evidence.PrePromotionJobs, result)
 		}
 	}
 }
@@ -246,7 +247,7 @@ func (t *tracker) receiptInSlot(kind receipt.Kind, slot string) string {
 	return t.in.Release.Annotations[kind.ReceiptPrefix+slot]
 }
 
-// imagesOf returns all images of a revision, also those of its steps and checks.
+// imagesOf returns all images of a revision, also those of its pre-promotion Jobs and checks.
 func imagesOf(stored *revision.Stored) []string {
 	if stored == nil {
 		return nil

@@ -88,8 +88,8 @@ func (t *tracker) switchRecord(sw *v1alpha2.SwitchStatus) record.Record {
 		applied := t.before.Candidate
 		r.AttributeTo(t.in.People, applied.Authors...)
 		r.UnknownPerson = r.UnknownPerson || len(applied.UnknownAuthors) > 0
-	case sw.Request != "" || sw.AskedBy != "":
-		r.AttributeTo(t.in.People, sw.AskedBy)
+	case sw.Request != "" || sw.RequestedBy != "":
+		r.AttributeTo(t.in.People, sw.RequestedBy)
 	}
 	return r
 }
@@ -142,7 +142,7 @@ func (t *tracker) cancellationRecord() record.Record {
 	return r
 }
 
-// startNeedsRecord reports whether the actions start code without votes, a new workload, or the first step of a revision.
+// startNeedsRecord reports whether the actions start code without votes, a new workload, or the first pre-promotion Job of a revision.
 //
 //guard:i22
 func (t *tracker) startNeedsRecord(start *effect.VerifyGate, actions []effect.Action) bool {
@@ -153,12 +153,12 @@ func (t *tracker) startNeedsRecord(start *effect.VerifyGate, actions []effect.Ac
 	if start.Reason != v1alpha2.SwitchPromote || slices.ContainsFunc(actions, startsWorkload) {
 		return true
 	}
-	return len(t.after.PrePromotionJobs) == 1 && slices.ContainsFunc(actions, startsStep)
+	return len(t.after.PrePromotionJobs) == 1 && slices.ContainsFunc(actions, startsPrePromotionJob)
 }
 
-func startsStep(action effect.Action) bool {
+func startsPrePromotionJob(action effect.Action) bool {
 	start, startsJob := action.(effect.StartJob)
-	return startsJob && start.Step != ""
+	return startsJob && start.PrePromotionJob != ""
 }
 
 // startRecord returns the record of code that runs before the switch, with its evidence.
@@ -180,8 +180,8 @@ func (t *tracker) startRecord(start *effect.VerifyGate) (r record.Record, err er
 		r.BreakGlassID = start.BreakGlass.ID
 	case start.Reason == v1alpha2.SwitchReinstate:
 		rolledBack := t.after.RolledBack
-		r.ID += "/" + rolledBack.AskedBy
-		r.By = []string{rolledBack.AskedBy}
+		r.ID += "/" + rolledBack.RequestedBy
+		r.By = []string{rolledBack.RequestedBy}
 		r.BreakGlassID = rolledBack.BreakGlassID
 	}
 
@@ -189,7 +189,7 @@ func (t *tracker) startRecord(start *effect.VerifyGate) (r record.Record, err er
 	return r, err
 }
 
-// breakGlassID returns the use of break-glass on which a promotion relies. An undo relies on that of the earlier promotion.
+// breakGlassID returns the use of break-glass on which a promotion relies. A reinstatement relies on that of the earlier promotion.
 func breakGlassID(sw *v1alpha2.SwitchStatus) string {
 	if !sw.Reason.Promotes() {
 		return ""

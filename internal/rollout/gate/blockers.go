@@ -19,7 +19,7 @@ import (
 )
 
 // Blockers lists everything that the candidate still waits for, in the order in which it gets past them. The gate opens when the
-// list is empty, and status.blockers shows it. For example, a candidate with a check and a step waits for:
+// list is empty, and status.blockers shows it. For example, a candidate with a check and a pre-promotion Job waits for:
 //
 //	with previewReplicas 2  the Pods of green, the checks, 1 approval from qa, step migrate, the candidate to scale up
 //	with previewReplicas 0  1 approval from qa, step migrate, the Pods of green, the checks
@@ -36,23 +36,23 @@ func (g *State) Blockers() []*effect.Wait {
 	}
 
 	preparation := slices.Concat(g.candidate.Blockers(), listOf(g.waitForResume(), g.candidate.WaitForIdleColor(), g.waitForPreparation()))
-	steps := listOf(g.candidate.WaitForSteps())
+	jobs := listOf(g.candidate.WaitForJobs())
 	permission := g.waitsForPermission()
 	tests := g.waitsForTests()
 	size := listOf(g.waitForFullSize(), g.candidate.WaitForNewInPlace())
 	switch {
-	case g.candidate.StepRuns(): // It ends also if the gate has closed meanwhile.
-		return slices.Concat(preparation, steps, permission, tests, size)
-	case g.candidate.WaitsForApprovalToStart() || g.candidate.IsRunningSteps():
-		return slices.Concat(preparation, permission, steps, tests, size)
+	case g.candidate.JobRuns(): // It ends also if the gate has closed meanwhile.
+		return slices.Concat(preparation, jobs, permission, tests, size)
+	case g.candidate.WaitsForApprovalToStart() || g.candidate.IsRunningJobs():
+		return slices.Concat(preparation, permission, jobs, tests, size)
 	}
-	return slices.Concat(preparation, tests, permission, steps, size)
+	return slices.Concat(preparation, tests, permission, jobs, size)
 }
 
-// waitsOnlyForStepsOrSize reports whether the candidate is tested and allowed. It assumes that the operator may change the idle color.
+// waitsOnlyForJobsOrSize reports whether the candidate is tested and allowed. It assumes that the operator may change the idle color.
 //
 //guard:i1
-func (g *State) waitsOnlyForStepsOrSize() bool {
+func (g *State) waitsOnlyForJobsOrSize() bool {
 	return g.PromotionReason() != "" && g.waitForPreparation() == nil && len(g.waitsForTests()) == 0 && len(g.waitsForPermission()) == 0
 }
 

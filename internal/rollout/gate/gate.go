@@ -134,7 +134,7 @@ func CountVotes(in *world.World, services traffic.State, active serving.State, c
 //
 //guard:i6
 func (g *State) rejectedRevisions() (hashByDigest map[string]string) {
-	// An undo does not count as a promotion here, because an author could roll back and undo that to clear the list.
+	// A reinstatement does not count as a promotion here, because an author could roll back and reinstate to clear the list.
 	completed := g.traffic.CompletedSwitch
 	if completed != nil && completed.Reason.Promotes() && completed.Reason != v1alpha2.SwitchReinstate {
 		return nil
@@ -176,13 +176,13 @@ func (g *State) wakeForVotes(cand *v1alpha2.CandidateStatus) {
 // addVoteToStatus adds a vote to status.votes, within the limits of that field.
 func (g *State) addVoteToStatus(vote approval.ExplainedVote) {
 	entry := v1alpha2.VoteStatus{
-		Slot:     text.Clip(vote.Slot, 63),
+		Key:      text.Clip(vote.Slot, 63),
 		User:     text.Clip(vote.User, 253),
 		Decision: text.Clip(string(vote.Decision), 16),
 		Counted:  vote.Counted,
 		Rejects:  vote.Rejects,
 		Rule:     text.Clip(vote.Rule, 320),
-		Why:      text.Clip(vote.Why, 512),
+		Message:  text.Clip(vote.Why, 512),
 	}
 	if vote.Rejects {
 		entry.VetoReason = g.in.CommentInSlot(vote.Slot)
@@ -266,7 +266,7 @@ func (g *State) PromotionReason() v1alpha2.SwitchReason {
 }
 
 // awaitsBreakGlassReview reports whether approvals wait for the review of a use of break-glass. A use for the candidate itself
-// does not count. Otherwise, people could not approve the switch after break-glass has started the steps.
+// does not count. Otherwise, people could not approve the switch after break-glass has started the pre-promotion Jobs.
 //
 //guard:i1
 func (g *State) awaitsBreakGlassReview() bool {
@@ -295,7 +295,7 @@ func (g *State) ValidUntil() time.Time {
 	return g.openUntil(inProgress.Reason)
 }
 
-// openUntil is when the votes, the request to undo or the break-glass expire. Zero means never.
+// openUntil is when the votes, the request to reinstate or the break-glass expire. Zero means never.
 //
 //guard:i7
 func (g *State) openUntil(reason v1alpha2.SwitchReason) time.Time {

@@ -42,7 +42,7 @@ func (g *State) needsOnlyScaleUp() bool {
 	if !g.candidate.MayChangeIdleColor() || g.candidate.Status.Size == v1alpha2.FullSize {
 		return false
 	}
-	return g.waitsOnlyForStepsOrSize() && g.candidate.StepsDone()
+	return g.waitsOnlyForJobsOrSize() && g.candidate.JobsDone()
 }
 
 // candidateIsPrepared reports whether the digest of the candidate covers the current spec and its Deployment.
@@ -62,7 +62,7 @@ func (g *State) candidateIsPrepared() bool {
 //guard:i6
 func (g *State) awaitsAttestations() bool { return g.in.Attestations.Unread > 0 && !g.bypassesVotes() }
 
-// bypassesVotes reports whether break-glass or an undo allows the promotion.
+// bypassesVotes reports whether break-glass or a reinstatement allows the promotion.
 //
 //guard:i1
 func (g *State) bypassesVotes() bool {
@@ -118,10 +118,10 @@ func (g *State) newPromotion() *effect.SwitchRequest {
 
 	request := &effect.SwitchRequest{Reason: g.PromotionReason(), NewPods: true, BreakGlass: g.BreakGlass, To: target}
 	if request.Reason == v1alpha2.SwitchReinstate {
-		// An undo relies on the promotion that was rolled back.
+		// A reinstatement relies on the promotion that was rolled back.
 		rolledBack := g.candidate.RolledBack
-		request.AskedBy = rolledBack.AskedBy
-		request.Message = rolledBack.AskedBy + " undid the rollback"
+		request.RequestedBy = rolledBack.RequestedBy
+		request.Message = rolledBack.RequestedBy + " undid the rollback"
 		request.To.Approvers = rolledBack.Approvers
 		request.To.Commits = rolledBack.Commits
 		request.To.Origins = rolledBack.Origins

@@ -43,7 +43,7 @@ func (g *State) inPlacePermit() *effect.VerifyGate {
 // Permits returns what the candidate may do in this decision.
 func (g *State) Permits() candidate.Permits {
 	return candidate.Permits{
-		RunSteps:        g.stepPermit(),
+		RunJobs:         g.jobPermit(),
 		StartPods:       g.podPermit(),
 		StartInPlace:    g.inPlacePermit(),
 		IsClosed:        g.isClosedForRunningCode(),
@@ -64,7 +64,7 @@ func (g *State) MayStart() bool {
 		return false
 	}
 	// If no code of the candidate has run yet, its start waits for the AuditRecords as its promotion would.
-	isFirstStart := g.candidate.WaitsForApprovalToStart() && g.candidate.OwnSteps() == nil
+	isFirstStart := g.candidate.WaitsForApprovalToStart() && g.candidate.OwnJobs() == nil
 	return !isFirstStart || !g.awaitsAuditRecords()
 }
 
@@ -89,7 +89,7 @@ func (g *State) Verification() effect.VerifyGate {
 //
 //guard:i21
 func (g *State) podPermit() *effect.VerifyGate {
-	if !g.candidate.NeedsPermitToStart() || !g.MayStart() || !g.candidate.StepsDone() {
+	if !g.candidate.NeedsPermitToStart() || !g.MayStart() || !g.candidate.JobsDone() {
 		return nil
 	}
 	return new(g.Verification())

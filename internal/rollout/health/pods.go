@@ -142,7 +142,7 @@ func (a *assessor) assessMissingPods(w Workload) *Failure {
 	if !isOverdue {
 		return nil
 	}
-	return a.missedDeadline("Deployment "+w.Name+" did not start a Pod", cmp.Or(w.Trouble, a.in.RefusedWrite))
+	return a.missedDeadline("Deployment "+w.Name+" did not start a Pod", cmp.Or(w.Trouble, a.in.DeniedWrite))
 }
 
 func (a *assessor) missedDeadline(what, why string) *Failure {

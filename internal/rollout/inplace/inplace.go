@@ -205,7 +205,7 @@ func (s *State) mayRunBeforePromotion(workload v1alpha2.Workload) bool {
 	if isFromEarlierRelease {
 		return false
 	}
-	if s.in.UnmanagedWorkloads.Judge(&workload.Pod().Spec).Refused() {
+	if s.in.UnmanagedWorkloads.Judge(&workload.Pod().Spec).Denied() {
 		s.out.Warn("%s", unmanaged.DescribeDeniedCronJob(source.Name)).Advise("Approve the first revision before its next run")
 		return false
 	}
@@ -326,7 +326,7 @@ func (s *State) updateObject(workload *v1alpha2.Workload, object *world.Instance
 		write.Replicas = s.in.ServingReplicas(s.active, workload.Name)
 		write.Metadata = s.in.MetadataFor(workload.Name)
 		s.out.Do(write)
-		if s.in.RefusedWrite == "" {
+		if s.in.DeniedWrite == "" {
 			s.out.WakeBy(s.in.Now.Add(recheckDelay))
 		}
 	}

@@ -121,7 +121,7 @@ func (u *State) awaitsWorkInProgress() bool {
 		u.out.WakeBy(until)
 		return true
 	}
-	if u.candidate.UnfinishedStep("") != nil { // it needs its copies of ConfigMaps and Secrets
+	if u.candidate.UnfinishedJob("") != nil { // it needs its copies of ConfigMaps and Secrets
 		u.deleteJobs()
 		return true
 	}

@@ -95,8 +95,8 @@ func Plan(in *world.World, services traffic.State, active serving.State, cand ca
 	cand.FillStatus(&status)
 	votes.FillStatus(&status)
 
-	if u.in.RefusedWrite != "" {
-		u.out.Alarm(v1alpha2.ReasonWriteRefused, "The API server rejects a write by the operator").Advise("%s", u.in.RefusedWrite)
+	if u.in.DeniedWrite != "" {
+		u.out.Alarm(v1alpha2.ReasonWriteDenied, "The API server rejects a write by the operator").Advise("%s", u.in.DeniedWrite)
 	}
 
 	// Keep the revisions able to run.
@@ -304,7 +304,7 @@ func (u *State) restoreCopies(content v1alpha2.RevisionStatus) {
 //
 //guard:i2
 func (u *State) deleteUnusedCopies(status *v1alpha2.ReleaseStatus) {
-	if u.candidate.UnfinishedStep("") != nil { // it may use the copies of a candidate that is gone
+	if u.candidate.UnfinishedJob("") != nil { // it may use the copies of a candidate that is gone
 		return
 	}
 	used := u.in.NeededCopies(status).Insert(u.in.CopiesInUse...)
@@ -332,8 +332,8 @@ func (u *State) deleteJobs() {
 	for _, job := range u.in.Jobs {
 		switch {
 		case job.Foreign || job.Terminating:
-		case job.Step != "":
-			u.deleteStepJobIfUnused(&job)
+		case job.PrePromotionJob != "":
+			u.deletePrePromotionJobIfUnused(&job)
 		case !u.keepsJob(job):
 			u.out.Delete(effect.Job, job.Name, job.UID, "the Release no longer needs the Job of this check")
 		}

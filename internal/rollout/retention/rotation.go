@@ -89,13 +89,13 @@ func (u *State) warnOfOutdatedSecrets() {
 // warnOfUnapprovedRotations warns of Secrets that will be outdated after their next rotation.
 func (u *State) warnOfUnapprovedRotations() {
 	secrets := u.in.Secrets
-	hasTrustedProgram := len(secrets.Rotators) > 0
+	hasTrustedAutomation := len(secrets.Rotators) > 0
 	for _, wanted := range u.in.Config.Wanted {
 		isRotatedSecret := wanted.Kind == v1alpha2.Secret && (wanted.Rotates || secrets.Originals[wanted.Name].Managed)
 		switch {
 		case !isRotatedSecret:
 			continue
-		case !hasTrustedProgram:
+		case !hasTrustedAutomation:
 			u.out.Warn("A controller rotates Secret %s, and each rotation needs an approval before the Pods get it", wanted.Name).
 				Advise("Ask the platform team to add its identity to spec.trustedAutomation of each ApprovalPolicy with rules")
 		case !wanted.Rotates:

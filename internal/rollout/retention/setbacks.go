@@ -86,7 +86,7 @@ func (u *State) recordRollback() {
 
 	setback := v1alpha2.Setback{Kind: v1alpha2.SetbackRollback, Reason: completed.Message}
 	requester := u.in.Requester(v1alpha2.RollbackAnnotation, failed.RollbackRequest())
-	if completed.Request == v1alpha2.ByRollback && requester == completed.AskedBy { // The annotation can have changed since.
+	if completed.Request == v1alpha2.ByRollback && requester == completed.RequestedBy { // The annotation can have changed since.
 		setback.By = requester
 		_, setback.Reason = v1alpha2.ParseRollback(u.in.Release.Annotations[v1alpha2.RollbackAnnotation])
 	}
@@ -137,9 +137,9 @@ func (u *State) recordFailures() {
 	if check := u.candidate.Checks.First(cand.Digest, v1alpha2.CheckFailed); check != nil {
 		u.addSetback(v1alpha2.Setback{Kind: v1alpha2.SetbackCheckFailure, By: check.Name, Reason: check.Message}, revisionOf(cand), nil)
 	}
-	for _, step := range u.candidate.OwnSteps() {
-		if step.CompletionTime != nil && step.State != v1alpha2.JobSucceeded { // Its message has log lines, which must not reach a chat.
-			u.addSetback(v1alpha2.Setback{Kind: v1alpha2.SetbackJobFailure, By: step.Name}, revisionOf(cand), nil)
+	for _, job := range u.candidate.OwnJobs() {
+		if job.CompletionTime != nil && job.State != v1alpha2.JobSucceeded { // Its message has log lines, which must not reach a chat.
+			u.addSetback(v1alpha2.Setback{Kind: v1alpha2.SetbackJobFailure, By: job.Name}, revisionOf(cand), nil)
 		}
 	}
 }

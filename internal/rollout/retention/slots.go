@@ -27,7 +27,7 @@ func (u *State) freeSlotsIfScarce(status *v1alpha2.ReleaseStatus, breakGlass *ap
 		return
 	}
 	reviewIDs := approval.ReviewIDs(status)
-	if breakGlass != nil { // the review of its steps also counts for its switch
+	if breakGlass != nil { // the review of its Jobs also counts for its switch
 		reviewIDs = append(reviewIDs, breakGlass.ID)
 	}
 

@@ -167,17 +167,17 @@ func (u *State) compareWithLastPromotion(stored []v1alpha2.UnmanagedWorkloadStat
 }
 
 // hooksOutsideApproval lists the Jobs of the chart since the last switch that have run without an approval, or that will never run. The
-// operator soon forgets a hook that no step names, so its entry stays as long as there is a candidate.
+// operator soon forgets a hook that no Release references, so its entry stays as long as there is a candidate.
 func (u *State) hooksOutsideApproval() (hooks []v1alpha2.UnmanagedWorkloadStatus) {
 	inNamespace := u.in.Hooks.InNamespace
 	for _, stored := range inNamespace {
 		isOlderThanSwitch := u.serving.Active != nil && !stored.Time.After(u.serving.Active.StartTime.Time)
-		isOfStep := slices.ContainsFunc(u.in.Hooks.OfSteps, func(other hook.Stored) bool { return other.Job == stored.Job })
+		isReferenced := slices.ContainsFunc(u.in.Hooks.Referenced, func(other hook.Stored) bool { return other.Job == stored.Job })
 		concernsCandidate := u.candidate.Status != nil && u.in.Spec.Written.UseOfHook(stored.Job) == nil && u.isOfApplication(stored)
 		entry := v1alpha2.UnmanagedWorkloadStatus{Kind: string(v1alpha2.JobKind), Name: stored.Job, State: v1alpha2.HookRan}
 		switch {
 		case isOlderThanSwitch:
-		case stored.Ran && (isOfStep || concernsCandidate):
+		case stored.Ran && (isReferenced || concernsCandidate):
 			hooks = append(hooks, entry)
 		case concernsCandidate && !stored.IsNamed:
 			entry.State = v1alpha2.HookSkipped

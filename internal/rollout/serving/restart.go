@@ -50,7 +50,7 @@ func (s *State) beginRestartIfRequested() {
 	}
 	s.out.RecordEvent(effect.EventRestartStarted, fmt.Sprintf(
 		"%s requested restart %d of the Pods in %s. The current Pods serve until the new ones are ready",
-		restart.AskedBy, restart.Number, s.describeRestarted(restart)))
+		restart.RequestedBy, restart.Number, s.describeRestarted(restart)))
 }
 
 // watchRestart completes the restart in progress when all Pods are new, and reports if that takes too long.
@@ -75,7 +75,7 @@ func (s *State) watchRestart() {
 	stuck := slices.DeleteFunc(pending, func(d *world.Instance) bool { return !s.hasActiveContent(d) })
 	if len(stuck) > 0 && active.ProgressDeadlineSeconds > 0 && s.in.HasPassed(deadline) {
 		s.out.Alarm(v1alpha2.ReasonRestartStuck,
-			"The restart that %s requested is not finished after %s", restart.AskedBy, wording.Seconds(active.ProgressDeadlineSeconds)).
+			"The restart that %s requested is not finished after %s", restart.RequestedBy, wording.Seconds(active.ProgressDeadlineSeconds)).
 			Advise("Old Pods in %s serve until the new ones are ready. Check the Pods: %s",
 				stuck[0].Slot, s.in.PodsCommandOf(stuck[0].Slot))
 	}
@@ -92,7 +92,7 @@ func restartRequestedOnRelease(in *world.World, of *v1alpha2.RevisionStatus) *v1
 	}
 	return &v1alpha2.RestartStatus{
 		Number:      number,
-		AskedBy:     in.Requester(v1alpha2.RestartAnnotation, request),
+		RequestedBy: in.Requester(v1alpha2.RestartAnnotation, request),
 		RequestTime: in.Timestamp(),
 	}
 }
@@ -110,7 +110,7 @@ func (s *State) restartRequestedOnDeployment() *v1alpha2.RestartStatus {
 		if requester := s.in.PendingRestart(deployment).User; requester != "" && s.hasActiveContent(deployment) {
 			return &v1alpha2.RestartStatus{
 				Number:      s.Active.Restart.LastNumber() + 1,
-				AskedBy:     requester,
+				RequestedBy: requester,
 				Workload:    deployment.Slot.Workload,
 				RequestTime: s.in.Timestamp(),
 			}
@@ -156,5 +156,5 @@ func (s *State) cancelRestart(of *v1alpha2.RevisionStatus) {
 	of.Restart = restart
 	s.out.RecordWarningEvent(effect.EventRestartCanceled, fmt.Sprintf(
 		"The operator canceled restart %d of the Pods in %s, requested by %s, because traffic moved. Request it again if you still need it",
-		restart.Number, text.Describe(*of), restart.AskedBy))
+		restart.Number, text.Describe(*of), restart.RequestedBy))
 }

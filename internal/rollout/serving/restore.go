@@ -64,9 +64,9 @@ func (s *State) activateRestoredRevision(restored *revision.Stored, to v1alpha2.
 	isStored := s.out.EnsureRevisionIsStored(restored, s.in.RestoredDeployment().RevisionHash)
 	if !isStored {
 		s.UnconfirmedRestore = s.in.Release.Status.Restore
-		if s.in.RefusedWrite != "" {
+		if s.in.DeniedWrite != "" {
 			s.out.Block(v1alpha2.ReasonRestorePending,
-				"The restore is confirmed, but the operator cannot store its revision: %s", s.in.RefusedWrite)
+				"The restore is confirmed, but the operator cannot store its revision: %s", s.in.DeniedWrite)
 		}
 		return
 	}
@@ -78,10 +78,10 @@ func (s *State) activateRestoredRevision(restored *revision.Stored, to v1alpha2.
 	}
 	administrator := s.in.Restore.ConfirmedBy
 	s.requestSwitch(effect.SwitchRequest{
-		Reason:  v1alpha2.SwitchRestore,
-		To:      to,
-		AskedBy: administrator,
-		Message: administrator + " confirmed the restore of a backup",
+		Reason:      v1alpha2.SwitchRestore,
+		To:          to,
+		RequestedBy: administrator,
+		Message:     administrator + " confirmed the restore of a backup",
 	})
 	s.out.RecordWarningEvent(effect.EventBackupRestored, fmt.Sprintf(
 		"%s confirmed that %s comes from a backup. It becomes the active revision without approvals", administrator, text.Describe(to)))

@@ -101,12 +101,12 @@ func (s *State) announceRollback(to v1alpha2.RevisionStatus, why string, request
 		evidence.Crash = text.Clip(text.Sentences(stopped.Message, stopped.Crash), maxCrashBytes)
 	}
 	return effect.SwitchRequest{
-		Reason:   v1alpha2.SwitchRollback,
-		To:       to,
-		Message:  why,
-		Request:  request,
-		AskedBy:  s.in.AnnotationWriter(annotationOf[request]),
-		Evidence: evidence,
+		Reason:      v1alpha2.SwitchRollback,
+		To:          to,
+		Message:     why,
+		Request:     request,
+		RequestedBy: s.in.AnnotationWriter(annotationOf[request]),
+		Evidence:    evidence,
 	}
 }
 

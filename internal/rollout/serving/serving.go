@@ -27,7 +27,7 @@
 //	rollback.go     the start of a rollback, and requests for one
 //	revert.go       an apply of the previous revision as such a request
 //	redeploy.go     a rollback to a revision that has no Pods any more
-//	steps.go        the effect of an irreversible pre-promotion Job on a rollback
+//	prepromotion.go the effect of an irreversible pre-promotion Job on a rollback
 //	services.go     new, deleted and changed Services
 //	reclaim.go      the Services that a rollback needs again
 //	scaling.go      the Deployments of the two colors
@@ -152,7 +152,7 @@ func SyncDeployments(s State, idleUse effect.IdleColorUse, promotion *effect.Swi
 	s.copyStatusFields()
 
 	// 1. Take note of what the stages candidate and gate have decided, because everything below depends on it.
-	if idleUse.StartsIrreversibleStep {
+	if idleUse.StartsIrreversibleJob {
 		s.markIrreversible()
 	}
 	if idleUse.ReplacesPrevious {

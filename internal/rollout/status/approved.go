@@ -35,7 +35,7 @@ func (r *report) approvedCondition() condition {
 		return conditionFalse(r.selfTestReason(), r.selfTestMessage())
 	case r.gate.PromotionReason() == v1alpha2.SwitchReinstate:
 		return conditionTrue(v1alpha2.ReasonReinstated,
-			r.status.RolledBack.AskedBy+" reinstates this revision, which was approved before")
+			r.status.RolledBack.RequestedBy+" reinstates this revision, which was approved before")
 	case r.gate.PromotionReason() == v1alpha2.SwitchBreakGlass:
 		request := r.gate.BreakGlass
 		return conditionTrue(v1alpha2.ReasonBreakGlass,

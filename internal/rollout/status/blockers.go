@@ -28,8 +28,8 @@ func (r *report) listBlockers() (blockers v1alpha2.Blockers) {
 	patching := r.traffic.PatchingSwitch()
 	if patching != nil {
 		waits = append(waits, r.waitForSwitch())
-	} else if refused := r.waitForRefusedWrite(); refused != nil && !r.status.Phase.IsHalted() {
-		waits = append(waits, refused)
+	} else if denied := r.waitForDeniedWrite(); denied != nil && !r.status.Phase.IsHalted() {
+		waits = append(waits, denied)
 	}
 	isBeingPromoted := patching != nil && patching.Reason.Promotes() && patching.To.Digest == cand.Digest
 	if !isBeingPromoted {
@@ -81,8 +81,8 @@ func blockerOf(wait *effect.Wait) v1alpha2.Blocker {
 
 // waitForSwitch says what the switch in progress waits for.
 func (r *report) waitForSwitch() *effect.Wait {
-	if why := r.whyRollbackIsRefused(); why != "" {
-		return effect.NewWait(v1alpha2.ReasonWriteRefused, "the API server to accept the rollback: %s", why).By(v1alpha2.ActorPlatformTeam)
+	if why := r.whyRollbackIsDenied(); why != "" {
+		return effect.NewWait(v1alpha2.ReasonWriteDenied, "the API server to accept the rollback: %s", why).By(v1alpha2.ActorPlatformTeam)
 	}
 	if !r.in.HasColors() {
 		return effect.WaitFor("the in-place workloads to change")
@@ -90,13 +90,13 @@ func (r *report) waitForSwitch() *effect.Wait {
 	return effect.WaitFor("the Services to select %s", r.status.Switch.To.Color)
 }
 
-// waitForRefusedWrite names a write that the operator tries again, or is nil.
-func (r *report) waitForRefusedWrite() *effect.Wait {
+// waitForDeniedWrite names a write that the operator tries again, or is nil.
+func (r *report) waitForDeniedWrite() *effect.Wait {
 	switch {
 	case r.in.Audit.StartFailed && r.candidate.MayContinue():
 		return effect.WaitFor("%s", text.Sentences("the audit record of its start", r.in.Audit.Failure))
-	case r.in.RefusedWrite != "":
-		return effect.NewWait(v1alpha2.ReasonWriteRefused, "the API server to accept a write: %s", r.in.RefusedWrite).
+	case r.in.DeniedWrite != "":
+		return effect.NewWait(v1alpha2.ReasonWriteDenied, "the API server to accept a write: %s", r.in.DeniedWrite).
 			By(v1alpha2.ActorPlatformTeam)
 	}
 	return nil

@@ -108,10 +108,10 @@ func reportUnobserved(release *v1alpha2.Release, reason, message, waitingFor str
 //guard:i16
 func (r *report) listUncountedVotes() {
 	for _, slot := range receipt.Slots(r.in.Release.Annotations, v1alpha2.VotePrefix) {
-		isListed := slices.ContainsFunc(r.status.Votes, func(vote v1alpha2.VoteStatus) bool { return vote.Slot == slot })
+		isListed := slices.ContainsFunc(r.status.Votes, func(vote v1alpha2.VoteStatus) bool { return vote.Key == slot })
 		if !isListed && len(r.status.Votes) < approval.MaxVotes {
 			why := "The operator cannot evaluate this vote until it can read the objects of the Release"
-			r.status.Votes = append(r.status.Votes, v1alpha2.VoteStatus{Slot: slot, Why: why})
+			r.status.Votes = append(r.status.Votes, v1alpha2.VoteStatus{Key: slot, Message: why})
 		}
 	}
 }
@@ -143,12 +143,12 @@ func (r *report) setConditionIfTrue(conditionType string, c condition) {
 // readyCondition reports the most urgent problem. If there is no problem, the condition follows from the phase.
 func (r *report) readyCondition() condition {
 	stalled := r.stalledCondition()
-	rollbackIsRefused := r.whyRollbackIsRefused() != ""
-	isUnexplainedOutage := r.isUnavailable() && r.firstFault() == nil && !rollbackIsRefused
+	rollbackIsDenied := r.whyRollbackIsDenied() != ""
+	isUnexplainedOutage := r.isUnavailable() && r.firstFault() == nil && !rollbackIsDenied
 	inPlace := r.serving.InPlace
 
 	switch {
-	case r.status.Phase == v1alpha2.PhaseRollingBack && !rollbackIsRefused:
+	case r.status.Phase == v1alpha2.PhaseRollingBack && !rollbackIsDenied:
 		return conditionFalse(v1alpha2.ReasonRollingBack, r.status.Switch.Message)
 	case isUnexplainedOutage:
 		return r.outageCondition()
@@ -214,7 +214,7 @@ func (r *report) falseBeforeFirstPromotion(ready condition) condition {
 func (r *report) reconcilingCondition() condition {
 	switch r.status.Phase {
 	case v1alpha2.PhaseRollingBack:
-		if r.whyRollbackIsRefused() == "" {
+		if r.whyRollbackIsDenied() == "" {
 			return conditionTrue(v1alpha2.ReasonRollingBack, "The operator is moving traffic back to the previous revision")
 		}
 	case v1alpha2.PhasePromoting, v1alpha2.PhasePreparing, v1alpha2.PhaseTesting, v1alpha2.PhaseRunningJobs:
@@ -230,9 +230,9 @@ func (r *report) stalledCondition() condition {
 	cand := r.status.Candidate
 	verdict := r.gate.Verdict
 	switch {
-	case r.whyRollbackIsRefused() != "":
-		return conditionTrue(v1alpha2.ReasonWriteRefused,
-			"The API server rejects a write of the rollback. Fix the cause, and the rollback continues: "+r.whyRollbackIsRefused())
+	case r.whyRollbackIsDenied() != "":
+		return conditionTrue(v1alpha2.ReasonWriteDenied,
+			"The API server rejects a write of the rollback. Fix the cause, and the rollback continues: "+r.whyRollbackIsDenied())
 	case r.status.Phase == v1alpha2.PhaseRollingBack:
 		return condition{} // a rollback continues whatever else is wrong
 	case r.firstFault() != nil:
@@ -252,9 +252,9 @@ func (r *report) stalledCondition() condition {
 	return condition{}
 }
 
-// whyRollbackIsRefused returns the API error that keeps a rollback from changing its Services, or is empty. An error from before
+// whyRollbackIsDenied returns the API error that keeps a rollback from changing its Services, or is empty. An error from before
 // the rollback can be about any write, so it counts only if the old status already has this rollback.
-func (r *report) whyRollbackIsRefused() string {
+func (r *report) whyRollbackIsDenied() string {
 	sw := r.traffic.PatchingSwitch()
 	if r.status.Phase != v1alpha2.PhaseRollingBack || sw == nil {
 		return ""
@@ -262,7 +262,7 @@ func (r *report) whyRollbackIsRefused() string {
 	if before := r.in.Release.Status.Switch; before == nil || before.Epoch != sw.Epoch {
 		return ""
 	}
-	return r.in.RefusedWrite
+	return r.in.DeniedWrite
 }
 
 func (r *report) pausedCondition() condition {

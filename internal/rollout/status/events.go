@@ -28,17 +28,17 @@ func (r *report) recordEvents() {
 
 // voteHasChanged reports whether a vote is new, or whether the old status says something else about it.
 func (r *report) voteHasChanged(vote v1alpha2.VoteStatus) bool {
-	before := world.Find(r.in.Release.Status.Votes, func(old *v1alpha2.VoteStatus) bool { return old.Slot == vote.Slot })
+	before := world.Find(r.in.Release.Status.Votes, func(old *v1alpha2.VoteStatus) bool { return old.Key == vote.Key })
 	return before == nil || before.Counted != vote.Counted || before.User != vote.User || before.Decision != vote.Decision
 }
 
 // recordVoteEvent says whether a vote counts, and why.
 func (r *report) recordVoteEvent(vote v1alpha2.VoteStatus) {
 	cand := r.status.Candidate
-	voter := cmp.Or(vote.User, "slot "+vote.Slot)
+	voter := cmp.Or(vote.User, "key "+vote.Key)
 	if !vote.Counted {
-		if cand != nil && !r.gate.VoteIsForPromotedRevision(vote.Slot) {
-			r.out.RecordWarningEvent(effect.EventApprovalIgnored, fmt.Sprintf("The vote of %s does not count: %s", voter, vote.Why))
+		if cand != nil && !r.gate.VoteIsForPromotedRevision(vote.Key) {
+			r.out.RecordWarningEvent(effect.EventApprovalIgnored, fmt.Sprintf("The vote of %s does not count: %s", voter, vote.Message))
 		}
 		return
 	}
@@ -46,7 +46,7 @@ func (r *report) recordVoteEvent(vote v1alpha2.VoteStatus) {
 	if cand != nil && cand.Halted != nil {
 		return // reported earlier, before the candidate was halted
 	}
-	message := fmt.Sprintf("The vote of %s (%s) counts: %s", voter, vote.Decision, vote.Why)
+	message := fmt.Sprintf("The vote of %s (%s) counts: %s", voter, vote.Decision, vote.Message)
 	if vote.Decision == "reject" {
 		r.out.RecordWarningEvent(effect.EventApprovalCounted, message)
 	} else {

@@ -14,9 +14,9 @@ import (
 func TestAVoteDuringAFailedReadIsListed(t *testing.T) {
 	rel := &v1alpha2.Release{}
 	rel.Annotations = map[string]string{v1alpha2.VotePrefix + "bob": "d1", v1alpha2.VotePrefix + "dana": "d1"}
-	rel.Status.Votes = []v1alpha2.VoteStatus{{Slot: "bob", Counted: true, Why: "it fills a seat"}}
+	rel.Status.Votes = []v1alpha2.VoteStatus{{Key: "bob", Counted: true, Message: "it fills a seat"}}
 	votes := ReportReadFailure(rel, "timeout", time.Unix(1, 0)).Status.Votes
-	if len(votes) != 2 || !votes[0].Counted || votes[1].Counted || !strings.Contains(votes[1].Why, "cannot evaluate this vote") {
+	if len(votes) != 2 || !votes[0].Counted || votes[1].Counted || !strings.Contains(votes[1].Message, "cannot evaluate this vote") {
 		t.Errorf("the votes are %+v", votes)
 	}
 }

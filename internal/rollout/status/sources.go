@@ -119,7 +119,7 @@ var phasesThatDelayCandidates = []v1alpha2.Phase{v1alpha2.PhaseObserving, v1alph
 func (r *report) stalledSince(source world.Source) int64 {
 	// A fault of the active revision matters only if the template asks for a rollback.
 	rollbackIsStalled := r.candidate.RequestsRollback() && r.firstFault() != nil
-	candidateIsStalled := r.firstBlocker() != nil || r.candidate.Output().FirstWait(effect.Alarm) != nil || r.in.RefusedWrite != ""
+	candidateIsStalled := r.firstBlocker() != nil || r.candidate.Output().FirstWait(effect.Alarm) != nil || r.in.DeniedWrite != ""
 	if !rollbackIsStalled && !candidateIsStalled {
 		return 0
 	}

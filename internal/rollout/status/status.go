@@ -97,7 +97,7 @@ func Report(
 		{Actions: active.Output().LaterActions},
 		{Actions: services.Output().LaterActions},
 		{Actions: cand.Output().LaterActions},
-		// 6. The Deployment, the previews and the steps of the candidate.
+		// 6. The Deployment, the previews and the pre-promotion Jobs of the candidate.
 		cand.Output(),
 		// 7. The events of the gate and of this stage.
 		votes.Output(),
@@ -174,7 +174,7 @@ func (r *report) firstFault() *effect.Wait {
 		r.serving.InPlace.Output().FirstWait(effect.Alarm),
 		r.firstBlocker(),
 		r.retention.Output().FirstWait(effect.Alarm),
-		r.candidate.Output().FirstWait(effect.Refusal),
+		r.candidate.Output().FirstWait(effect.Denial),
 		r.candidate.Output().FirstWait(effect.Alarm),
 	)
 }
@@ -210,10 +210,10 @@ func (r *report) phaseOfCandidate(cand *v1alpha2.CandidateStatus) v1alpha2.Phase
 		return v1alpha2.PhaseRejected
 	case r.in.Spec.Written.Paused:
 		return v1alpha2.PhasePaused
-	case r.candidate.GateIsOpenForStep || r.candidate.StepRuns():
+	case r.candidate.GateIsOpenForJob || r.candidate.JobRuns():
 		return v1alpha2.PhaseRunningJobs
-	case r.candidate.IsRunningSteps():
-		return v1alpha2.PhaseAwaitingApproval // the gate has closed between two steps
+	case r.candidate.IsRunningJobs():
+		return v1alpha2.PhaseAwaitingApproval // the gate has closed between two Jobs
 	case r.candidate.WaitsForApprovalToStart() && cand.Digest != "" && !r.gate.MayStart() && r.firstBlocker() == nil:
 		return v1alpha2.PhaseAwaitingApproval
 	case !r.hasItsPods(cand):

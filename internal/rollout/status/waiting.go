@@ -21,16 +21,16 @@ import (
 func (r *report) waitingFor() string {
 	switch r.status.Phase {
 	case v1alpha2.PhaseDeleting:
-		return joinPhrases(r.candidate.StepPhrase(), "cleanup (the application runs as long as its Services exist)")
+		return joinPhrases(r.candidate.JobPhrase(), "cleanup (the application runs as long as its Services exist)")
 	case v1alpha2.PhaseRollingBack, v1alpha2.PhasePromoting:
 		return r.waitForSwitch().Problem
 	}
 
 	if stopped := r.unavailableDeployment(); stopped != nil { // an outage comes first
 		outage := fmt.Sprintf("a ready Pod of %s%s", stopped.Slot, r.in.TroubleSuffixOf(stopped))
-		return joinPhrases(outage, r.progressPhrase(), r.candidate.StepPhrase())
+		return joinPhrases(outage, r.progressPhrase(), r.candidate.JobPhrase())
 	}
-	return joinPhrases(r.progressPhrase(), r.candidate.StepPhrase(), r.succeededStepsPhrase())
+	return joinPhrases(r.progressPhrase(), r.candidate.JobPhrase(), r.succeededJobsPhrase())
 }
 
 // joinPhrases joins the phrases that are not empty. It leaves out a repetition.
@@ -52,7 +52,7 @@ func (r *report) progressPhrase() string {
 		return blockers[0].WaitingFor
 	}
 
-	if fault := cmp.Or(r.waitForRefusedWrite(), r.firstBlocker()); fault != nil {
+	if fault := cmp.Or(r.waitForDeniedWrite(), r.firstBlocker()); fault != nil {
 		return fault.Problem
 	}
 	if r.status.Active != nil && r.status.Candidate == nil {

@@ -21,8 +21,8 @@ import (
 func (t *State) cancelSwitch(sw *v1alpha2.SwitchStatus) {
 	sw.CancelTime = t.in.MicroTimestamp()
 	sw.Message = "The switch was interrupted before any traffic moved. The operator checks everything again"
-	if t.in.RefusedWrite != "" {
-		sw.Message = text.Clip("No traffic moved. The API server last rejected this write: "+t.in.RefusedWrite, 1024)
+	if t.in.DeniedWrite != "" {
+		sw.Message = text.Clip("No traffic moved. The API server last rejected this write: "+t.in.DeniedWrite, 1024)
 	}
 	t.out.RecordWarningEvent(effect.EventSwitchCanceled, sw.Message)
 

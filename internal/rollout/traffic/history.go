@@ -46,7 +46,7 @@ func (t *State) newHistoryEntry(sw *v1alpha2.SwitchStatus) v1alpha2.HistoryEntry
 		RevisionNumber: sw.To.RevisionNumber,
 		BreakGlass:     sw.BreakGlass.DeepCopy(),
 		Request:        sw.Request,
-		AskedBy:        sw.AskedBy,
+		RequestedBy:    sw.RequestedBy,
 		Time:           t.in.Timestamp(),
 	}
 	if content := t.in.ContentOf(&sw.To); content != nil && len(content.Workloads) > 0 {

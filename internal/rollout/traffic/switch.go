@@ -34,7 +34,7 @@ func (t *State) beginSwitch(request effect.SwitchRequest) {
 		To:             *request.To.DeepCopy(),
 		Message:        text.Clip(request.Message, 1024),
 		Request:        request.Request,
-		AskedBy:        request.AskedBy,
+		RequestedBy:    request.RequestedBy,
 		Evidence:       request.Evidence,
 		StartTime:      *t.in.MicroTimestamp(),
 		OverlapSeconds: t.overlapSeconds(request),

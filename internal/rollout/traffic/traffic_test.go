@@ -181,7 +181,7 @@ func TestCancelingABreakGlass(t *testing.T) {
 		{"it has started steps", func(p *Case) { p.Status.BreakGlassReviews[0].Started = true }, "interrupted, Fence, event SwitchCanceled, switch.cancelTime=now, switch.message=..."},
 		{"another use of the digest", func(p *Case) { p.Status.BreakGlassReviews[0].ID = "b" }, "interrupted, Fence, event SwitchCanceled, switch.cancelTime=now, switch.message=..."},
 		{"it needs no review", AsIs, "interrupted, Fence, event SwitchCanceled, -breakGlassReviews, switch.cancelTime=now, switch.message=..."},
-		{"the API server rejected it", func(p *Case) { p.RefusedWrite = "forbidden" },
+		{"the API server rejected it", func(p *Case) { p.DeniedWrite = "forbidden" },
 			"rejected, Fence, event SwitchCanceled, -breakGlassReviews, switch.cancelTime=now, switch.message=..."},
 		{"a deleted Service may have moved", ServiceGone, "interrupted, event SwitchCanceled, breakGlassReviews.d2.started=true, switch.cancelTime=now, switch.message=..."},
 		{"a Service that was not read may have moved", ServiceNotRead, "interrupted, event SwitchCanceled, breakGlassReviews.d2.started=true, switch.cancelTime=now, switch.message=..."},

@@ -13,12 +13,12 @@ import (
 
 // Hooks describes the Jobs that Helm or Argo CD creates before the rest of an apply.
 type Hooks struct {
-	// InNamespace are all hook Jobs that the operator has stored. OfSteps has the newest one for each pre-promotion Job that
+	// InNamespace are all hook Jobs that the operator has stored. Referenced has the newest one for each pre-promotion Job that
 	// references a hook.
-	InNamespace, OfSteps []hook.Stored
+	InNamespace, Referenced []hook.Stored
 	// OfOtherReleases names the hooks that the other Releases of the namespace use. It is read only for a deletion.
 	OfOtherReleases []*v1alpha2.HookRef
-	// Writes identifies the Jobs of OfSteps, by the name in their jobRef.
+	// Writes identifies the Jobs of Referenced, by the name in their jobRef.
 	Writes map[string]HookWrite
 	// Runs are the hook Jobs with Pods that the apply of these pre-promotion Jobs can still wait for. apply.HooksToWatch
 	// names them.

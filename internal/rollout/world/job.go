@@ -9,12 +9,12 @@ import (
 	"github.com/countersign/countersign/api/v1alpha2"
 )
 
-// Task says what a Job is for: a check or a pre-promotion Job of one digest. Exactly one of Check and Step has a name.
-type Task struct{ Check, Step, Digest string }
+// Task says what a Job is for: a check or a pre-promotion Job of one digest. Exactly one of Check and PrePromotionJob has a name.
+type Task struct{ Check, PrePromotionJob, Digest string }
 
 // TaskOf returns the Task of a pre-promotion Job in the status.
-func TaskOf(step *v1alpha2.PrePromotionJobStatus) Task {
-	return Task{Step: step.Name, Digest: step.Digest}
+func TaskOf(job *v1alpha2.PrePromotionJobStatus) Task {
+	return Task{PrePromotionJob: job.Name, Digest: job.Digest}
 }
 
 // Job is a check Job or pre-promotion Job, or a foreign Job with the name of one.

@@ -86,7 +86,7 @@ func (w *World) IrreversibleWarning() string {
 	if !w.Spec.Written.Irreversible {
 		return ""
 	}
-	if len(w.Spec.Steps()) > 0 {
+	if len(w.Spec.PrePromotionJobs()) > 0 {
 		return "The candidate is marked irreversible: " +
 			"from the start of its first pre-promotion Job, the operator does not roll back automatically"
 	}

@@ -261,9 +261,9 @@ func (w *World) SourceAwaitingAdoption() *Source {
 	return nil
 }
 
-// RefusesRecreate reports whether a source would become blue/green, although its versions must not run at the same time. A workload that
+// RejectsRecreate reports whether a source would become blue/green, although its versions must not run at the same time. A workload that
 // is blue/green already keeps releasing, because its team would otherwise have no way to ship a fix.
-func (w *World) RefusesRecreate(source *Source) bool {
+func (w *World) RejectsRecreate(source *Source) bool {
 	workload := w.Spec.Workload(source.Workload)
 	if !source.UsesRecreate || workload == nil || workload.Strategy != v1alpha2.BlueGreen {
 		return false

@@ -186,9 +186,9 @@ type Operator struct {
 	CheckResults []CheckResult
 	// PostponedSince is since when this process postpones a write of the status (see Postpone), or zero.
 	PostponedSince time.Time
-	// RefusedWrite is the last write for this spec that the API server rejected, and why. Empty after it
+	// DeniedWrite is the last write for this spec that the API server rejected, and why. Empty after it
 	// accepted one.
-	RefusedWrite string
+	DeniedWrite string
 	// TemplateWrites is the last template that this process wrote to each slot.
 	TemplateWrites map[v1alpha2.Slot]TemplateWrite
 	// Audit is the state of the records for auditors.

@@ -33,8 +33,8 @@ type eventData struct {
 	URL        string `json:"url,omitempty"`
 	// Tested is true if the candidate has run and passed its checks.
 	Tested bool `json:"tested,omitempty"`
-	// Steps are the names of the steps of the candidate, so that a request for votes can name them.
-	Steps []string `json:"steps,omitempty"`
+	// PrePromotionJobs are the names of the candidate's Jobs, so that a request for votes can name them.
+	PrePromotionJobs []string `json:"prePromotionJobs,omitempty"`
 	// Message comes from the event. Meaning and Next explain its reason, as in docs/operations/monitoring.md.
 	Message string `json:"message"`
 	Meaning string `json:"meaning,omitempty"`
@@ -56,12 +56,12 @@ func (s *Sender) composeMessage(rel *v1alpha2.Release, n effect.Event) (message,
 
 	explained, _ := effect.ExplainEvent(n.Reason)
 	digest := rel.Status.NewestDigest()
-	var steps []string
+	var jobs []string
 	tested := false
 	if c := rel.Status.Candidate; c != nil {
 		tested = c.TestTime != nil && c.TemplateHash != "" // without blue/green workloads, no Pod was tested
-		for _, step := range rel.Spec.PrePromotionJobs {
-			steps = append(steps, step.Name)
+		for _, job := range rel.Spec.PrePromotionJobs {
+			jobs = append(jobs, job.Name)
 		}
 	}
 
@@ -72,19 +72,19 @@ func (s *Sender) composeMessage(rel *v1alpha2.Release, n effect.Event) (message,
 	e.SetSubject(digest) // without a digest, the event has no subject
 	e.SetTime(m.created)
 	err := e.SetData("application/json", eventData{
-		Namespace:  rel.Namespace,
-		Release:    rel.Name,
-		Reason:     n.Reason,
-		Warning:    n.Warning,
-		Digest:     digest,
-		Phase:      string(rel.Status.Phase),
-		WaitingFor: rel.Status.WaitingFor,
-		URL:        rel.Status.URL,
-		Tested:     tested,
-		Steps:      steps,
-		Message:    n.Message,
-		Meaning:    explained.Means,
-		Next:       explained.NextFor(rel.Namespace, rel.Name),
+		Namespace:        rel.Namespace,
+		Release:          rel.Name,
+		Reason:           n.Reason,
+		Warning:          n.Warning,
+		Digest:           digest,
+		Phase:            string(rel.Status.Phase),
+		WaitingFor:       rel.Status.WaitingFor,
+		URL:              rel.Status.URL,
+		Tested:           tested,
+		PrePromotionJobs: jobs,
+		Message:          n.Message,
+		Meaning:          explained.Means,
+		Next:             explained.NextFor(rel.Namespace, rel.Name),
 	})
 	if err := cmp.Or(err, e.Validate()); err != nil {
 		return m, fmt.Errorf("compose the notification: %w", err)

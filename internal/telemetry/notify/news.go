@@ -120,7 +120,7 @@ func switchNews(before, after *v1alpha2.ReleaseStatus, entry v1alpha2.HistoryEnt
 	case isPromotion && candidateHas(before, entry.Digest):
 		n := newsOfCandidate(before, "Promotion", "Released", "See the release", "status")
 		n.facts.Decision = cmp.Or(withPrefix("Approved by ", wording.Few(entry.Approvers, 6)), "No approval was required")
-		n.detail = withPrefix("It was reinstated by ", entry.AskedBy)
+		n.detail = withPrefix("It was reinstated by ", entry.RequestedBy)
 		return []news{n}
 
 	case entry.Reason == v1alpha2.SwitchRollback:

@@ -246,7 +246,7 @@ func LacksSuccess(job *batchv1.Job) bool {
 // probably belongs to another version of the application.
 func ImageWithOtherTag(spec resolved.Spec) string {
 	ofWorkloads := imageref.All(resolved.Spec{Workloads: spec.Workloads}, nil)
-	onlyHooks := v1alpha2.ReleaseSpec{PrePromotionJobs: spec.Written.HookSteps()}
+	onlyHooks := v1alpha2.ReleaseSpec{PrePromotionJobs: spec.Written.HookJobs()}
 	ofHooks := imageref.All(resolved.Spec{Written: onlyHooks, Hooks: spec.Hooks}, nil)
 	for _, image := range ofHooks {
 		hasSameName := func(other string) bool { return imageref.Parse(other).Name == imageref.Parse(image).Name }

@@ -19,9 +19,9 @@ func addSpecDefaults(spec *v1alpha2.ReleaseSpec) {
 		job.TTLSecondsAfterFinished = cmp.Or(job.TTLSecondsAfterFinished, 3600)
 	}
 	for i := range spec.PrePromotionJobs {
-		if step := &spec.PrePromotionJobs[i]; step.JobRef != nil {
-			// The API server adds the default only if the step has the field job
-			step.Job.TTLSecondsAfterFinished = cmp.Or(step.Job.TTLSecondsAfterFinished, 3600)
+		if prePromotionJob := &spec.PrePromotionJobs[i]; prePromotionJob.JobRef != nil {
+			// The API server adds the default only if the item has the field job
+			prePromotionJob.Job.TTLSecondsAfterFinished = cmp.Or(prePromotionJob.Job.TTLSecondsAfterFinished, 3600)
 		}
 	}
 	for _, job := range spec.Checks.Jobs() {

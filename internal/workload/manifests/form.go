@@ -149,7 +149,7 @@ func normalSource(workload v1alpha2.Workload) object {
 	return object{Spec: spec}
 }
 
-// normalHook returns the normal form of the hook Job in the jobRef of a step.
+// normalHook returns the normal form of the hook Job in a jobRef.
 //
 //guard:i6
 func normalHook(job v1alpha2.JobSpec) object {
@@ -160,9 +160,9 @@ func normalHook(job v1alpha2.JobSpec) object {
 	return object{Spec: spec}
 }
 
-// jobsOf returns the Jobs of the steps and of the checks that have their own template. They share their memory with the spec.
+// jobsOf returns the pre-promotion Jobs and check Jobs that have their own template. They share their memory with the spec.
 func jobsOf(spec *v1alpha2.ReleaseSpec) (jobs []*v1alpha2.JobCheck) {
-	for _, job := range spec.StepJobs() {
+	for _, job := range spec.JobsWithTemplate() {
 		jobs = append(jobs, job)
 	}
 	for _, job := range spec.Checks.Jobs() {

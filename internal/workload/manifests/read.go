@@ -227,7 +227,7 @@ func (r *rendered) readSources(rel *v1alpha2.Release, namespace string) (sources
 	return sources, errors.Join(problems...)
 }
 
-// readHooks returns the Jobs that the steps of a spec name. A chart can have turned off such a Job.
+// readHooks returns the hook Jobs that a spec references. A chart can have turned off such a Job.
 func (r *rendered) readHooks(spec v1alpha2.ReleaseSpec, namespace string) (map[string]v1alpha2.JobSpec, error) {
 	hooks := map[string]v1alpha2.JobSpec{}
 	for _, use := range spec.HookUses() {

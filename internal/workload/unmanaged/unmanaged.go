@@ -29,8 +29,8 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 )
 
-// maxRefusals is how many policies the ReleaseIndex can list.
-const maxRefusals = 16
+// maxDenyRules is how many policies the ReleaseIndex can list.
+const maxDenyRules = 16
 
 // tokenPath is where Kubernetes mounts the token of a ServiceAccount.
 const tokenPath = "/var/run/secrets/kubernetes.io/serviceaccount"
@@ -42,9 +42,9 @@ var caFiles = []string{"kube-root-ca.crt/ca.crt", "openshift-service-ca.crt/serv
 type Rules struct {
 	// Apply is false if no policy covers the namespace, or if it belongs to Kubernetes.
 	Apply bool
-	// Refusals are the policies with the action Deny, sorted by name. A Pod needs an exception in
+	// DenyRules are the policies with the action Deny, sorted by name. A Pod needs an exception in
 	// each, so that no policy can weaken another.
-	Refusals []v1alpha2.WorkloadRule
+	DenyRules []v1alpha2.WorkloadRule
 	// PodSecurity is the level that the exceptions have to meet. It is empty if no policy has that action.
 	PodSecurity string
 	// AdoptionUntil is until when all of these policies let Kubernetes replace the Pods that already ran. It can be zero.
@@ -69,20 +69,20 @@ func RulesOf(policies []v1alpha2.ApprovalPolicy, namespace string) (r Rules) {
 		}
 		r.Apply = true
 		if others := p.Spec.UnmanagedWorkloads; others.Action == v1alpha2.DenyUnmanaged {
-			r.Refusals = append(r.Refusals, v1alpha2.WorkloadRule{Policy: p.Name, Except: others.Except})
+			r.DenyRules = append(r.DenyRules, v1alpha2.WorkloadRule{Policy: p.Name, Except: others.Except})
 			adoptionEnds = append(adoptionEnds, approval.AdoptionUntil(p, namespace))
 		} else {
 			r.reportExceptions = append(r.reportExceptions, others.Except...)
 		}
 	}
-	slices.SortFunc(r.Refusals, func(a, b v1alpha2.WorkloadRule) int { return cmp.Compare(a.Policy, b.Policy) })
-	if len(r.Refusals) > 0 {
+	slices.SortFunc(r.DenyRules, func(a, b v1alpha2.WorkloadRule) int { return cmp.Compare(a.Policy, b.Policy) })
+	if len(r.DenyRules) > 0 {
 		r.AdoptionUntil = slices.MinFunc(adoptionEnds, time.Time.Compare) // a policy without an adoption has the zero time
 		r.PodSecurity, _ = approval.RequiresPodSecurity(approval.Applicable(policies, namespace))
 	}
-	if len(r.Refusals) > maxRefusals {
+	if len(r.DenyRules) > maxDenyRules {
 		// The ReleaseIndex has no space for all policies. A rule without exceptions weakens none of them.
-		r.Refusals = []v1alpha2.WorkloadRule{{Policy: r.Refusals[0].Policy}}
+		r.DenyRules = []v1alpha2.WorkloadRule{{Policy: r.DenyRules[0].Policy}}
 	}
 	return r
 }
@@ -91,8 +91,8 @@ func RulesOf(policies []v1alpha2.ApprovalPolicy, namespace string) (r Rules) {
 type Verdict struct {
 	// Allowed is true if the Pod has its exceptions, or needs none.
 	Allowed bool
-	// RefusedBy is the policy that denies the Pod. If it is empty, the Pod is only reported.
-	RefusedBy string
+	// DeniedBy is the policy that denies the Pod. If it is empty, the Pod is only reported.
+	DeniedBy string
 	// Exception names an exception that has the images of the Pod, but lacks something else that the Pod uses.
 	Exception string
 	// Field is the list of that exception that lacks Value: commands, env or paths.
@@ -103,20 +103,20 @@ type Verdict struct {
 	Insecure string
 }
 
-// Refused reports whether admission denies the Pod, and does not only report it.
-func (v Verdict) Refused() bool { return v.RefusedBy != "" || v.Insecure != "" }
+// Denied reports whether admission denies the Pod, and does not only report it.
+func (v Verdict) Denied() bool { return v.DeniedBy != "" || v.Insecure != "" }
 
 // Judge looks only at the spec of a Pod, because authors choose its name, labels and owners.
 func (r Rules) Judge(pod *corev1.PodSpec) Verdict {
 	if !r.Apply {
 		return Verdict{Allowed: true}
 	}
-	if len(r.Refusals) == 0 {
+	if len(r.DenyRules) == 0 {
 		return matchExceptions(r.reportExceptions, pod)
 	}
-	for _, refusal := range r.Refusals {
-		if v := matchExceptions(refusal.Except, pod); !v.Allowed {
-			v.RefusedBy = refusal.Policy
+	for _, rule := range r.DenyRules {
+		if v := matchExceptions(rule.Except, pod); !v.Allowed {
+			v.DeniedBy = rule.Policy
 			return v
 		}
 	}

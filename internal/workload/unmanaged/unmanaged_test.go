@@ -38,7 +38,7 @@ func TestSeveralPolicies(t *testing.T) {
 	type policies = []v1alpha2.ApprovalPolicy
 	const refuse = v1alpha2.DenyUnmanaged
 	var many policies
-	for i := range maxRefusals + 1 {
+	for i := range maxDenyRules + 1 {
 		many = append(many, policy(fmt.Sprintf("p%02d", i), "*", refuse, "db"))
 	}
 	db := pod("db", "db", "", "", "")
@@ -51,10 +51,10 @@ func TestSeveralPolicies(t *testing.T) {
 		"a star does not stop Kubernetes":   {policies{policy("a", "*", refuse)}, "kube-system", Verdict{Allowed: true}},
 		"the default reports":               {policies{policy("a", "shop", "")}, "shop", Verdict{}},
 		"one exception ends a report":       {policies{policy("a", "*", ""), policy("b", "shop", "", "db")}, "shop", Verdict{Allowed: true}},
-		"a report does not weaken Deny":     {policies{policy("a", "*", refuse), policy("b", "shop", "", "db")}, "shop", Verdict{RefusedBy: "a"}},
+		"a report does not weaken Deny":     {policies{policy("a", "*", refuse), policy("b", "shop", "", "db")}, "shop", Verdict{DeniedBy: "a"}},
 		"a report needs no exception":       {policies{policy("a", "*", ""), policy("b", "shop", refuse, "db")}, "shop", Verdict{Allowed: true}},
-		"each refusal needs an exception":   {policies{policy("a", "*", refuse, "db"), policy("b", "shop", refuse)}, "shop", Verdict{RefusedBy: "b"}},
-		"too many refusals allow no others": {many, "shop", Verdict{RefusedBy: "p00"}},
+		"each refusal needs an exception":   {policies{policy("a", "*", refuse, "db"), policy("b", "shop", refuse)}, "shop", Verdict{DeniedBy: "b"}},
+		"too many refusals allow no others": {many, "shop", Verdict{DeniedBy: "p00"}},
 	} {
 		if got := RulesOf(row.policies, row.namespace).Judge(&db.Spec); got != row.want {
 			t.Errorf("%s: %+v, want %+v", name, got, row.want)

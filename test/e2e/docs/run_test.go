@@ -67,7 +67,7 @@ func runDocument(t framework.T, d document, dir string) (transcript []exchange) 
 		}
 		printed := ""
 		for _, s := range steps {
-			out := runStep(t, sh, d.name, s, printed)
+			out := runPrePromotionJob(t, sh, d.name, s, printed)
 			printed += out
 			if isVisible {
 				transcript = append(transcript, exchange{s.command, out})
@@ -133,8 +133,8 @@ func session(text string, line int) ([]step, error) {
 	return steps, nil
 }
 
-// runStep runs one command, and returns its output. printed is the output of the earlier commands in the same block.
-func runStep(t framework.T, sh *shell, page string, s step, printed string) (out string) {
+// runPrePromotionJob runs one command, and returns its output. printed is the output of the earlier commands in the same block.
+func runPrePromotionJob(t framework.T, sh *shell, page string, s step, printed string) (out string) {
 	start := time.Now()
 	location := fmt.Sprint(page, ":", s.line)
 	attempt := func() error {

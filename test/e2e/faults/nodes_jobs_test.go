@@ -126,7 +126,7 @@ func finishStep(t *testing.T, w *twins) {
 // expectSingleStepPod returns the step's Pod that may still run, or an empty Pod. It fails the test if there are two.
 func expectSingleStepPod(t *testing.T, w *twins) *corev1.Pod {
 	t.Helper()
-	unfinished := slices.DeleteFunc(podsWithLabel(t, w, v1alpha2.StepLabel), func(pod corev1.Pod) bool {
+	unfinished := slices.DeleteFunc(podsWithLabel(t, w, v1alpha2.PrePromotionJobLabel), func(pod corev1.Pod) bool {
 		return pod.Status.Phase == corev1.PodSucceeded || pod.Status.Phase == corev1.PodFailed
 	})
 	if len(unfinished) > 1 {

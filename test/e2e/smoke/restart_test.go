@@ -44,7 +44,7 @@ func TestRestart(t *testing.T) {
 	if epoch := release.Status.Epoch; epoch != 1 {
 		t.Errorf("the epoch is %d, want 1", epoch)
 	}
-	if requester := release.Status.Active.Restart.AskedBy; requester != "dev@example.com" {
+	if requester := release.Status.Active.Restart.RequestedBy; requester != "dev@example.com" {
 		t.Errorf("the restart was requested by %q, want the developer", requester)
 	}
 }

@@ -61,7 +61,7 @@ func takeSnapshot(cluster *simulated.Cluster, namespace string) (*snapshot, erro
 	err := cluster.ListCached(namespace, &s.releases, &s.services, &s.slices, &s.pods, &s.configMaps, &s.deployments, &s.cronJobs, &s.accounts)
 	s.hookPods = slices.DeleteFunc(slices.Clone(s.pods.Items), func(p corev1.Pod) bool { return p.Labels["app"] != "hook" })
 	s.pods.Items = slices.DeleteFunc(s.pods.Items, func(p corev1.Pod) bool {
-		runsOnce := p.Labels[v1alpha2.StepLabel] != "" || p.Labels[v1alpha2.PinLabel] != "" || p.Labels["app"] == "hook"
+		runsOnce := p.Labels[v1alpha2.PrePromotionJobLabel] != "" || p.Labels[v1alpha2.PinLabel] != "" || p.Labels["app"] == "hook"
 		return runsOnce || p.DeletionTimestamp != nil
 	})
 	return s, err

@@ -217,7 +217,7 @@ func effects(stage any) (found []string) {
 		found = append(found, "event "+n.Reason)
 	}
 	for _, w := range s.Waits {
-		found = append(found, [...]string{effect.Warning: "warn " + w.Problem, effect.Refusal: "refuse ", effect.Alarm: "alarm ", effect.Blocker: "block "}[w.Severity]+w.Reason)
+		found = append(found, [...]string{effect.Warning: "warn " + w.Problem, effect.Denial: "refuse ", effect.Alarm: "alarm ", effect.Blocker: "block "}[w.Severity]+w.Reason)
 	}
 	if !s.WakeAt.IsZero() {
 		found = append(found, "wake "+s.WakeAt.Sub(Noon).String())

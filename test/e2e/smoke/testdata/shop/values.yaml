@@ -7,7 +7,7 @@ replicas: 2
 journal: ""
 migration:
   enabled: true
-# With Countersign, the chart gets a Release, and the migration is a step instead of a hook.
+# With Countersign, the chart gets a Release, and the migration is a pre-promotion Job.
 countersign:
   enabled: false
   checkTemplate: healthy

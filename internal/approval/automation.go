@@ -22,7 +22,7 @@ func TrustedTo(policies []Policy, action v1alpha2.AutomationAction) []string {
 		}
 	}
 	for _, p := range policies {
-		restrictsWithOwnList := !p.allowsPromotions() && len(p.Programs) > 0
+		restrictsWithOwnList := !p.allowsPromotions() && len(p.TrustedAutomation) > 0
 		if !p.hasNoSeats() || restrictsWithOwnList {
 			named := p.trustedTo(action)
 			users = slices.DeleteFunc(users, func(user string) bool { return !slices.Contains(named, user) })
@@ -32,9 +32,9 @@ func TrustedTo(policies []Policy, action v1alpha2.AutomationAction) []string {
 }
 
 func (p Policy) trustedTo(action v1alpha2.AutomationAction) (users []string) {
-	for _, program := range p.Programs {
-		if slices.Contains(program.May, action) {
-			users = append(users, program.User)
+	for _, automation := range p.TrustedAutomation {
+		if slices.Contains(automation.May, action) {
+			users = append(users, automation.User)
 		}
 	}
 	return users

@@ -3,7 +3,7 @@
 
 package serving
 
-// markIrreversible marks the active revision as irreversible when a step of an irreversible candidate starts. That step
+// markIrreversible marks the active revision as irreversible when a Job of an irreversible candidate starts. That Job
 // changes the data, and people have only judged whether the active revision works with the result.
 //
 //guard:i11

@@ -11,13 +11,15 @@ import (
 	"github.com/countersign/countersign/internal/rollout/world"
 )
 
-// deleteStepJobIfUnused deletes the Job of a step if nothing needs it. It never deletes a Job that has a Pod and has not finished.
-// A finished Job stays for its logs while the status lists it, unless a sidecar keeps its Pod alive.
+// deletePrePromotionJobIfUnused deletes a pre-promotion Job if nothing needs it. It never deletes a Job that has a Pod and has not
+// finished. A finished Job stays for its logs while the status lists it, unless a sidecar keeps its Pod alive.
 //
 //guard:i20
-func (u *State) deleteStepJobIfUnused(job *world.Job) {
-	steps := u.candidate.Steps
-	i := slices.IndexFunc(steps, func(step v1alpha2.PrePromotionJobStatus) bool { return job.IsRunOf(world.TaskOf(&step), step.Job) })
+func (u *State) deletePrePromotionJobIfUnused(job *world.Job) {
+	jobs := u.candidate.PrePromotionJobs
+	i := slices.IndexFunc(jobs, func(entry v1alpha2.PrePromotionJobStatus) bool {
+		return job.IsRunOf(world.TaskOf(&entry), entry.Job)
+	})
 	isListed := i >= 0
 
 	if job.Done {
@@ -28,7 +30,7 @@ func (u *State) deleteStepJobIfUnused(job *world.Job) {
 	}
 
 	hasNoPod := job.Suspended || job.CannotCreatePod
-	isAbandoned := isListed && steps[i].State == v1alpha2.JobPending && !u.candidate.AwaitsStep(&steps[i])
+	isAbandoned := isListed && jobs[i].State == v1alpha2.JobPending && !u.candidate.AwaitsJob(&jobs[i])
 	if hasNoPod && (!isListed || isAbandoned) {
 		// The cache can miss that the Job has started, so the deletion tests its resourceVersion.
 		u.out.Do(effect.Delete{

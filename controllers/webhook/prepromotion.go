@@ -20,8 +20,8 @@ import (
 	"github.com/countersign/countersign/api/v1alpha2"
 	"github.com/countersign/countersign/internal/revision/configcopy"
 	"github.com/countersign/countersign/internal/revision/digest"
+	"github.com/countersign/countersign/internal/revision/prepromotion"
 	"github.com/countersign/countersign/internal/revision/resolved"
-	"github.com/countersign/countersign/internal/revision/stepjob"
 	"github.com/countersign/countersign/internal/workload/hook"
 	"github.com/countersign/countersign/internal/workload/unmanaged"
 )
@@ -49,9 +49,9 @@ func (w *Webhook) HandleJob(ctx context.Context, req admission.Request) admissio
 	if hook.TimeOf(job) == hook.AtOtherEvents {
 		return w.handleHookOfOtherEvent(ctx, job)
 	}
-	search := stepSearch{live: w.Live, namespace: job.Namespace, job: cmp.Or(job.Name, job.GenerateName)}
-	step, err := search.findStep(ctx)
-	if step == nil && !hook.IsOfApplication(job) {
+	search := referenceSearch{live: w.Live, namespace: job.Namespace, job: cmp.Or(job.Name, job.GenerateName)}
+	reference, err := search.findReference(ctx)
+	if reference == nil && !hook.IsOfApplication(job) {
 		return admission.Allowed("")
 	}
 	if err != nil {
@@ -59,21 +59,21 @@ func (w *Webhook) HandleJob(ctx context.Context, req admission.Request) admissio
 			"whether it has to wait for an approval: %v.\nTry again.", job.Name, err))
 	}
 	problem := w.findHookProblem(ctx, job)
-	if step != nil && problem != "" {
-		return admission.Denied(fmt.Sprintf("You cannot use this Job as %s of Release %s.\n%s.", step.use, step.release, problem))
+	if reference != nil && problem != "" {
+		return admission.Denied(fmt.Sprintf("You cannot use this Job as %s of Release %s.\n%s.", reference.use, reference.release, problem))
 	}
 
 	held := job.DeepCopy()
 	var warnings []string
-	switch policy := w.findRefusingPolicy(ctx, job); {
-	case step != nil:
+	switch policy := w.findDenyingPolicy(ctx, job); {
+	case reference != nil:
 		hook.Hold(held)
-		if hook.TimeOf(job) == hook.AfterUpgrade && !step.use.IsCheck {
+		if hook.TimeOf(job) == hook.AfterUpgrade && !reference.use.IsCheck {
 			warnings = append(warnings, hook.RunsEarlier(job.Name))
 		}
 		if hook.TimeOf(job) == hook.NoHook {
 			warnings = append(warnings, fmt.Sprintf("Job %s completes without a Pod. Release %s runs it after the approval",
-				search.job, step.release))
+				search.job, reference.release))
 		}
 	case problem != "" && hook.TimeOf(job) == hook.NoHook: // handleUnmanagedWorkload says if it cannot run
 	case policy != "" && problem != "":
@@ -102,7 +102,7 @@ func (w *Webhook) HandleJob(ctx context.Context, req admission.Request) admissio
 // without the hook. A test must not pass without running, so the webhook denies it.
 // See https://helm.sh/docs/topics/charts_hooks/
 func (w *Webhook) handleHookOfOtherEvent(ctx context.Context, job *batchv1.Job) admission.Response {
-	policy := w.findRefusingPolicy(ctx, job)
+	policy := w.findDenyingPolicy(ctx, job)
 	if policy == "" {
 		return admission.Allowed("")
 	}
@@ -128,13 +128,13 @@ func (w *Webhook) findHookProblem(ctx context.Context, job *batchv1.Job) string 
 	return hook.Problem(job, account)
 }
 
-// findRefusingPolicy returns a policy that has no exception for the Pods of a Job, or an empty string.
-func (w *Webhook) findRefusingPolicy(ctx context.Context, job *batchv1.Job) string {
+// findDenyingPolicy returns a policy that has no exception for the Pods of a Job, or an empty string.
+func (w *Webhook) findDenyingPolicy(ctx context.Context, job *batchv1.Job) string {
 	var policies v1alpha2.ApprovalPolicyList
 	if err := w.Reader.List(ctx, &policies, client.UnsafeDisableDeepCopy); err != nil {
 		return ""
 	}
-	return unmanaged.RulesOf(policies.Items, job.Namespace).Judge(&job.Spec.Template.Spec).RefusedBy
+	return unmanaged.RulesOf(policies.Items, job.Namespace).Judge(&job.Spec.Template.Spec).DeniedBy
 }
 
 // signHook returns the receipt of a new hook.
@@ -183,11 +183,11 @@ func (w *Webhook) checkHooks(ctx context.Context, r *request) error {
 	return nil
 }
 
-// checkStepContainers rejects a command that could run in several containers. Naming the container is right for each version of the
+// checkJobContainers rejects a command that could run in several containers. Naming the container is right for each version of the
 // Deployment, so it makes no difference whether the deployment tool changes that Deployment later. A rollback to an earlier spec
 // always works.
-func (w *Webhook) checkStepContainers(ctx context.Context, r *request) error {
-	needsDefault := func(step v1alpha2.PrePromotionJob) bool { return step.IsCommand() && step.Container == "" }
+func (w *Webhook) checkJobContainers(ctx context.Context, r *request) error {
+	needsDefault := func(job v1alpha2.PrePromotionJob) bool { return job.IsCommand() && job.Container == "" }
 	if !r.revisionChanged || !slices.ContainsFunc(r.new.Spec.PrePromotionJobs, needsDefault) {
 		return nil
 	}
@@ -199,23 +199,23 @@ func (w *Webhook) checkStepContainers(ctx context.Context, r *request) error {
 
 	spec := inlineSpec(r.new)
 	deployments := slices.DeleteFunc(r.new.References(), func(ref v1alpha2.WorkloadSpec) bool {
-		runsStep := func(step v1alpha2.PrePromotionJob) bool {
-			return needsDefault(step) && stepjob.Workload(spec, &step) == spec.Workload(ref.Name)
+		runsJob := func(job v1alpha2.PrePromotionJob) bool {
+			return needsDefault(job) && prepromotion.Workload(spec, &job) == spec.Workload(ref.Name)
 		}
-		return !slices.ContainsFunc(r.new.Spec.PrePromotionJobs, runsStep)
+		return !slices.ContainsFunc(r.new.Spec.PrePromotionJobs, runsJob)
 	})
-	if problems := stepjob.Ambiguous(w.specWithSources(ctx, r, deployments)); len(problems) > 0 {
+	if problems := prepromotion.Ambiguous(w.specWithSources(ctx, r, deployments)); len(problems) > 0 {
 		return deny("Spec", "The spec of Release %s is not valid:%s", r.new.Name, bulletList(problems))
 	}
 	return nil
 }
 
-// ambiguousStepWarnings is for a Deployment that gains a container. The same apply may name the container in the Release next, so the
+// ambiguousJobWarnings is for a Deployment that gains a container. The same apply may name the container in the Release next, so the
 // webhook cannot reject the Deployment.
-func ambiguousStepWarnings(rel *v1alpha2.Release, sent client.Object) (warnings []string) {
+func ambiguousJobWarnings(rel *v1alpha2.Release, sent client.Object) (warnings []string) {
 	var objects resolved.Objects
 	objects.AddSource(sent)
-	for _, problem := range stepjob.Ambiguous(resolved.From(rel, objects)) {
+	for _, problem := range prepromotion.Ambiguous(resolved.From(rel, objects)) {
 		warnings = append(warnings, fmt.Sprintf("Release %s cannot start this version yet: %s", rel.Name, problem))
 	}
 	return warnings

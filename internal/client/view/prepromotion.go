@@ -11,22 +11,22 @@ import (
 	"github.com/countersign/countersign/api/v1alpha2"
 )
 
-// StepState is a step of the newest revision, or one that the operator started for an earlier one.
-type StepState struct {
+// JobReport is a Job of the newest revision, or one that the operator started for an earlier one.
+type JobReport struct {
 	Name string `json:"name"`
 	// State is a state of status.prePromotionJobs, or NotStarted.
 	State v1alpha2.JobState `json:"state"`
-	// Digest identifies the revision that the step belongs to.
+	// Digest identifies the revision that the Job belongs to.
 	Digest  string `json:"digest,omitempty"`
 	JobName string `json:"jobName,omitempty"`
 	Message string `json:"message,omitempty"`
 }
 
-// stepNotStarted is the state of a step of the candidate that status.prePromotionJobs does not have.
-const stepNotStarted v1alpha2.JobState = "NotStarted"
+// jobNotStarted is the state of a Job of the candidate that status.prePromotionJobs does not have.
+const jobNotStarted v1alpha2.JobState = "NotStarted"
 
 // Level is the weight of the state.
-func (s StepState) Level() Level {
+func (s JobReport) Level() Level {
 	switch s.State {
 	case v1alpha2.JobSucceeded:
 		return good
@@ -36,28 +36,28 @@ func (s StepState) Level() Level {
 	return doubtful
 }
 
-func (w *World) stepStates() (all []StepState) {
+func (w *World) jobReports() (all []JobReport) {
 	for _, s := range w.status().PrePromotionJobs {
-		all = append(all, StepState{Name: s.Name, State: s.State, Digest: s.Digest, JobName: s.Job.Name, Message: s.Message})
+		all = append(all, JobReport{Name: s.Name, State: s.State, Digest: s.Digest, JobName: s.Job.Name, Message: s.Message})
 	}
-	for _, name := range w.stepsAhead() {
-		all = append(all, StepState{Name: name, State: stepNotStarted, Digest: w.status().Candidate.Digest})
+	for _, name := range w.jobsAhead() {
+		all = append(all, JobReport{Name: name, State: jobNotStarted, Digest: w.status().Candidate.Digest})
 	}
 	return all
 }
 
-// stepsAhead returns the names of the steps that have yet to start for the candidate.
-func (w *World) stepsAhead() (names []string) {
+// jobsAhead returns the names of the Jobs that have yet to start for the candidate.
+func (w *World) jobsAhead() (names []string) {
 	status := w.status()
 	if status.Candidate == nil || isReinstating(status) {
 		return nil
 	}
-	for _, step := range w.candidateSpec().Steps() {
+	for _, job := range w.candidateSpec().PrePromotionJobs() {
 		hasStarted := slices.ContainsFunc(status.PrePromotionJobs, func(s v1alpha2.PrePromotionJobStatus) bool {
-			return s.Name == step.Name && s.Digest == status.Candidate.Digest
+			return s.Name == job.Name && s.Digest == status.Candidate.Digest
 		})
 		if !hasStarted {
-			names = append(names, step.Name)
+			names = append(names, job.Name)
 		}
 	}
 	return names
@@ -76,8 +76,8 @@ func (w *World) Ahead() (says []string) {
 	if candidate == nil || candidate.Halted != nil || isReinstating(status) || status.Switch.InFlight() {
 		return nil
 	}
-	if names := w.stepsAhead(); len(names) > 0 {
-		says = append(says, describeStepsAhead(names))
+	if names := w.jobsAhead(); len(names) > 0 {
+		says = append(says, describeJobsAhead(names))
 	}
 	if !w.Unstarted() {
 		return says
@@ -93,11 +93,11 @@ func (w *World) Ahead() (says []string) {
 	return says
 }
 
-func describeStepsAhead(steps []string) string {
-	if len(steps) == 1 {
-		return "Job " + steps[0] + " will run before the promotion. A rollback does not undo it"
+func describeJobsAhead(jobs []string) string {
+	if len(jobs) == 1 {
+		return "Job " + jobs[0] + " will run before the promotion. A rollback does not undo it"
 	}
-	return "Jobs " + strings.Join(steps, ", ") + " will run in this order before the promotion. A rollback does not undo them"
+	return "Jobs " + strings.Join(jobs, ", ") + " will run in this order before the promotion. A rollback does not undo them"
 }
 
 // InPlaceState is the state of an in-place workload of the active revision.

@@ -270,7 +270,7 @@ func (s *shop) awaitRestart(t *testing.T, number int64, who string) *v1alpha2.Re
 	t.Helper()
 	return s.Await(t, fmt.Sprintf("restart %d by %s is complete", number, who), func(r *v1alpha2.Release) bool {
 		restart := r.Status.Active.Restart
-		return restart.LastNumber() == number && restart.AskedBy == who && restart.CompletionTime != nil
+		return restart.LastNumber() == number && restart.RequestedBy == who && restart.CompletionTime != nil
 	})
 }
 

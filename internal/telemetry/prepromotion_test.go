@@ -11,10 +11,10 @@ import (
 )
 
 func TestStepsAreNoWaitForPeople(t *testing.T) {
-	status := func(size v1alpha2.CandidateSize, steps ...v1alpha2.PrePromotionJobStatus) *v1alpha2.ReleaseStatus {
+	status := func(size v1alpha2.CandidateSize, jobs ...v1alpha2.PrePromotionJobStatus) *v1alpha2.ReleaseStatus {
 		c := candidate(1, 0, 0, 0)
 		c.Digest, c.Size = "sha256:1", size
-		return &v1alpha2.ReleaseStatus{Candidate: c, PrePromotionJobs: steps}
+		return &v1alpha2.ReleaseStatus{Candidate: c, PrePromotionJobs: jobs}
 	}
 	running := v1alpha2.PrePromotionJobStatus{Digest: "sha256:1", Job: v1alpha2.JobStatus{Name: "migrate"}, State: v1alpha2.JobRunning, StartTime: *second(10)}
 	done := running

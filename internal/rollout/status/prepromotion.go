@@ -8,12 +8,12 @@ import (
 	"github.com/countersign/countersign/internal/rollout/internal/text"
 )
 
-// succeededStepsPhrase names the steps that succeeded for a candidate that people have stopped. It is empty if no step did.
-func (r *report) succeededStepsPhrase() string {
+// succeededJobsPhrase names the Jobs that succeeded for a candidate that people have stopped. It is empty if no Job did.
+func (r *report) succeededJobsPhrase() string {
 	var names []string
-	for _, step := range r.candidate.OwnSteps() {
-		if step.State == v1alpha2.JobSucceeded {
-			names = append(names, step.Name)
+	for _, job := range r.candidate.OwnJobs() {
+		if job.State == v1alpha2.JobSucceeded {
+			names = append(names, job.Name)
 		}
 	}
 	phase := r.status.Phase

@@ -68,7 +68,7 @@ func TestDeletedStepRunsAgain(t *testing.T) {
 	admin := app.Client(t, framework.Admin)
 	var pods corev1.PodList
 	framework.Eventually(t, "the step has started", func() error {
-		framework.Must(t, admin.List(t.Context(), &pods, client.InNamespace(app.Namespace), client.HasLabels{v1alpha2.StepLabel}))
+		framework.Must(t, admin.List(t.Context(), &pods, client.InNamespace(app.Namespace), client.HasLabels{v1alpha2.PrePromotionJobLabel}))
 		if len(pods.Items) != 1 || pods.Items[0].Status.Phase != corev1.PodRunning {
 			return errors.New("it does not have exactly one running Pod")
 		}

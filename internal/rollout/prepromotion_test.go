@@ -21,17 +21,17 @@ import (
 	"github.com/countersign/countersign/internal/workload/mirror"
 )
 
-func stepsNamed(names ...string) (steps []v1alpha2.PrePromotionJob) {
+func stepsNamed(names ...string) (jobs []v1alpha2.PrePromotionJob) {
 	raw := `{"spec":{"containers":[{"name":"step","image":"` + template("tool").Spec.Containers[0].Image + `"}]}}`
 	for _, name := range names {
-		steps = append(steps, v1alpha2.PrePromotionJob{Name: name, Job: v1alpha2.JobSpec{Template: runtime.RawExtension{Raw: []byte(raw)}, TimeoutSeconds: 7200}})
+		jobs = append(jobs, v1alpha2.PrePromotionJob{Name: name, Job: v1alpha2.JobSpec{Template: runtime.RawExtension{Raw: []byte(raw)}, TimeoutSeconds: 7200}})
 	}
-	return steps
+	return jobs
 }
 
 func (w *model) runningStep() *world.Job {
 	for _, job := range w.jobs {
-		if job.Step != "" && !job.Suspended && !job.Done {
+		if job.PrePromotionJob != "" && !job.Suspended && !job.Done {
 			return job
 		}
 	}
@@ -42,7 +42,7 @@ func (w *model) runningStep() *world.Job {
 func (w *model) finish(name string) {
 	w.t.Helper()
 	job := w.runningStep()
-	if job == nil || job.Step != name {
+	if job == nil || job.PrePromotionJob != name {
 		w.t.Fatalf("step %s does not run, but %+v; it waits for %s", name, job, w.rel.Status.WaitingFor)
 	}
 	job.Done, job.Succeeded = true, true
@@ -53,8 +53,8 @@ func (w *model) finish(name string) {
 func (w *model) wantsSteps(want string, starts int) {
 	w.t.Helper()
 	var got []string
-	for _, step := range w.rel.Status.PrePromotionJobs {
-		got = append(got, step.Name+"="+string(step.State))
+	for _, job := range w.rel.Status.PrePromotionJobs {
+		got = append(got, job.Name+"="+string(job.State))
 	}
 	if n := strings.Count(strings.Join(w.did, " "), "StartStep"); strings.Join(got, " ") != want || n != starts {
 		w.t.Errorf("the steps are %q after %d starts, want %q after %d; it waits for %s", got, n, want, starts, w.rel.Status.WaitingFor)
@@ -116,8 +116,8 @@ func TestStepsRunInOrder(t *testing.T) {
 			w.run()
 			w.wantsTraffic(green)
 			w.wantsSteps("migrate=Succeeded seed=Succeeded", 2)
-			w.wantsNotice(effect.EventStepStarted)
-			w.wantsNotice(effect.EventStepSucceeded)
+			w.wantsNotice(effect.EventJobStarted)
+			w.wantsNotice(effect.EventJobSucceeded)
 		})
 	}
 }
@@ -144,7 +144,7 @@ func TestStepsNeedTheOpenGate(t *testing.T) {
 			w.step() // it creates the suspended Job
 			closes(w)
 			w.run()
-			if w.runningStep() != nil || slices.Contains(w.reported, effect.EventStepStarted) {
+			if w.runningStep() != nil || slices.Contains(w.reported, effect.EventJobStarted) {
 				t.Errorf("the step has started: %v", w.did)
 			}
 		})
@@ -197,7 +197,7 @@ func TestStepsThatFail(t *testing.T) {
 			}
 			w.pass(3 * time.Hour)
 			w.wantsStalled(v1alpha2.ReasonJobFailed, "Its last log lines: password hunter2 is wrong")
-			w.wantsNotice(effect.EventStepFailed)
+			w.wantsNotice(effect.EventJobFailed)
 			w.wantsSteps("migrate=Failed", 1)
 			w.wantsTraffic(blue)
 		},
@@ -312,7 +312,7 @@ func TestStepsAndOtherChanges(t *testing.T) {
 			w.wantsWaiting("Kubernetes cannot create its Pod")
 			w.wantsSteps("migrate=Running", 1)
 			w.release("v3")
-			if w.wantsSteps("migrate=Running", 2); w.jobs[job.Name] != nil || slices.Contains(w.reported, effect.EventStepFailed) {
+			if w.wantsSteps("migrate=Running", 2); w.jobs[job.Name] != nil || slices.Contains(w.reported, effect.EventJobFailed) {
 				t.Errorf("there are the Jobs %v and the events %v", w.jobs, w.reported)
 			}
 		},
@@ -474,7 +474,7 @@ func TestAStepWhosePodWasDeletedRunsAgain(t *testing.T) {
 		"with the same votes": func(t *testing.T) {
 			w := migrating(t)
 			evict(w)
-			w.wantsNotice(effect.EventStepInterrupted)
+			w.wantsNotice(effect.EventJobInterrupted)
 			w.wantsSteps("migrate=Running", 2)
 			w.finish("migrate")
 			w.finish("seed")

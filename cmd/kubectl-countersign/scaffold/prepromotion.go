@@ -17,14 +17,14 @@ import (
 	"github.com/countersign/countersign/internal/workload/hook"
 )
 
-// addSteps lists the hooks of an upgrade, in the order in which Helm or Argo CD would run them.
-func (a *application) addSteps() {
+// addPrePromotionJobs lists the hooks of an upgrade, in the order in which Helm or Argo CD would run them.
+func (a *application) addPrePromotionJobs() {
 	jobs := All[*batchv1.Job](a.manifests)
 	slices.SortStableFunc(jobs, func(x, y *batchv1.Job) int {
 		return cmp.Or(cmp.Compare(hook.TimeOf(x), hook.TimeOf(y)), cmp.Compare(weightOf(x), weightOf(y)), cmp.Compare(x.Name, y.Name))
 	})
 	taken := map[string]bool{}
-	var steps []entry
+	var items []entry
 	for _, job := range jobs {
 		pattern := namePattern(job, jobs)
 		problem := hook.Problem(job, a.accountOf(job))
@@ -39,23 +39,23 @@ func (a *application) addSteps() {
 		case time == hook.NoHook:
 			a.leaveOutside(job, "runs immediately. "+
 				"To run it after the approval, and for every revision, add it to spec.prePromotionJobs:\n"+
-				"- {"+a.newStepEntry(job, pattern, taken).fields+"}")
+				"- {"+a.newJobEntry(job, pattern, taken).fields+"}")
 		default:
-			step := a.newStepEntry(job, pattern, taken)
+			item := a.newJobEntry(job, pattern, taken)
 			if time == hook.AfterUpgrade {
-				step.comment = a.explainPostUpgrade(job, pattern)
+				item.comment = a.explainPostUpgrade(job, pattern)
 			}
-			steps = append(steps, step)
+			items = append(items, item)
 		}
 	}
-	if len(steps) == 0 {
+	if len(items) == 0 {
 		return
 	}
 	a.addComment("If a Job gets a new name with each upgrade, replace the end of that name with *.")
-	if slices.ContainsFunc(steps, func(step entry) bool { return !hook.PrecedesInstallation(step.object) }) {
+	if slices.ContainsFunc(items, func(item entry) bool { return !hook.PrecedesInstallation(item.object) }) {
 		a.addComment("A hook that helm install does not create in time is optional, so that the first promotion does not wait for it.")
 	}
-	a.addList("prePromotionJobs", maxSteps, steps)
+	a.addList("prePromotionJobs", maxJobs, items)
 	a.nameMissingConfig()
 }
 
@@ -82,7 +82,7 @@ func (a *application) accountOf(job *batchv1.Job) Object {
 // changingEnd matches the last words of a name if they look like a revision, a version, a time or a hash.
 var changingEnd = regexp.MustCompile(`(-(v?[0-9][.0-9a-z]*|[a-z]+[0-9][0-9a-z]{2,}|[a-z]{3,}[0-9][0-9a-z]))+$`)
 
-// namePattern returns the name by which a step finds its Job in each upgrade: shop-migrate-* for shop-migrate-17. It returns the
+// namePattern returns the name by which a jobRef finds its Job in each upgrade: shop-migrate-* for shop-migrate-17. It returns the
 // whole name if the star would also match another Job, as with shop-migrate-1 and shop-migrate-2.
 func namePattern(job *batchv1.Job, all []*batchv1.Job) string {
 	if job.Name == "" {
@@ -95,8 +95,8 @@ func namePattern(job *batchv1.Job, all []*batchv1.Job) string {
 	return ref.Name
 }
 
-// nameMissingConfig names the ConfigMaps and Secrets that a step may create. The operator copies such objects before the approval,
-// and runs the steps after the approval, so the Release would wait for itself.
+// nameMissingConfig names the ConfigMaps and Secrets that a Job may create. The operator copies such objects before the approval,
+// and runs the Jobs after the approval, so the Release would wait for itself.
 func (a *application) nameMissingConfig() {
 	var templates []corev1.PodTemplateSpec
 	for _, deployment := range a.deployments {

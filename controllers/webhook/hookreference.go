@@ -32,7 +32,7 @@ import (
 // but not several keys. So the key is only a position, and the webhook sends one request for each position.
 const hookLabelPrefix = "hooks.countersign.dev/"
 
-// maxHookNameLength is the limit of the CRD for the name in the jobRef of a step.
+// maxHookNameLength is the limit of the CRD for the name in a jobRef.
 const maxHookNameLength = 63
 
 func hookLabelKey(position int) string { return hookLabelPrefix + strconv.Itoa(position) }
@@ -51,31 +51,31 @@ func hookLabelValuesFor(job string) []string {
 	return values
 }
 
-// releaseStep is a step or a check with the name of its Release.
-type releaseStep struct {
+// hookReference is a pre-promotion Job or a check with the name of its Release.
+type hookReference struct {
 	release string
 	use     v1alpha2.HookUse
 }
 
-// stepSearch looks for the step that names one Job.
-type stepSearch struct {
+// referenceSearch looks for the jobRef that names one Job.
+type referenceSearch struct {
 	live      client.Reader
 	namespace string
 	job       string
 }
 
-// findStep returns the step that names the Job. It returns nil without an error only if no step does.
+// findReference returns the reference to the Job. It returns nil without an error only if there is none.
 //
 //guard:i20
-func (s stepSearch) findStep(ctx context.Context) (*releaseStep, error) {
+func (s referenceSearch) findReference(ctx context.Context) (*hookReference, error) {
 	ctx, cancel := context.WithTimeout(ctx, holdTimeout)
 	defer cancel()
 
 	// Most namespaces have few Releases with hooks, and need only this request.
 	withHooks := labels.SelectorFromSet(labels.Set{v1alpha2.HookLabel: "true"})
-	step, err := s.findAmong(ctx, withHooks, paging.Limits{PageSize: releasesAtOnce, MaxPages: 1})
+	reference, err := s.findAmong(ctx, withHooks, paging.Limits{PageSize: releasesAtOnce, MaxPages: 1})
 	if !errors.Is(err, paging.ErrIncomplete) {
-		return step, err
+		return reference, err
 	}
 	return s.findByHookLabels(ctx)
 }
@@ -83,9 +83,9 @@ func (s stepSearch) findStep(ctx context.Context) (*releaseStep, error) {
 // findByHookLabels queries all positions concurrently, because the API server can delay each list by 100 ms.
 //
 //guard:i20
-func (s stepSearch) findByHookLabels(ctx context.Context) (*releaseStep, error) {
+func (s referenceSearch) findByHookLabels(ctx context.Context) (*hookReference, error) {
 	values := hookLabelValuesFor(s.job)
-	var steps [v1alpha2.MaxHooks]*releaseStep
+	var references [v1alpha2.MaxHooks]*hookReference
 	var problems [v1alpha2.MaxHooks]error
 	var requests sync.WaitGroup
 	for position := range v1alpha2.MaxHooks {
@@ -94,30 +94,30 @@ func (s stepSearch) findByHookLabels(ctx context.Context) (*releaseStep, error) 
 			return nil, err
 		}
 		requests.Go(func() {
-			steps[position], problems[position] = s.findAmong(ctx, labels.NewSelector().Add(*namesJob), paging.Limits{PageSize: 1})
+			references[position], problems[position] = s.findAmong(ctx, labels.NewSelector().Add(*namesJob), paging.Limits{PageSize: 1})
 		})
 	}
 	requests.Wait()
 
-	for _, step := range steps {
-		if step != nil {
-			return step, nil
+	for _, reference := range references {
+		if reference != nil {
+			return reference, nil
 		}
 	}
 	return nil, cmp.Or(problems[:]...)
 }
 
-// findAmong looks at the steps of the Releases that a selector matches.
+// findAmong looks at the jobRefs of the Releases that a selector matches.
 //
 //guard:i20
-func (s stepSearch) findAmong(ctx context.Context, selector labels.Selector, limits paging.Limits) (*releaseStep, error) {
+func (s referenceSearch) findAmong(ctx context.Context, selector labels.Selector, limits paging.Limits) (*hookReference, error) {
 	filter := &client.ListOptions{Namespace: s.namespace, LabelSelector: selector}
 	for rel, err := range paging.List[*v1alpha2.Release](ctx, s.live, &v1alpha2.ReleaseList{}, limits, filter) {
 		if err != nil {
 			return nil, err
 		}
 		if use := rel.Spec.UseOfHook(s.job); use != nil && rel.DeletionTimestamp == nil {
-			return &releaseStep{release: rel.Name, use: *use}, nil
+			return &hookReference{release: rel.Name, use: *use}, nil
 		}
 	}
 	return nil, nil

@@ -11,7 +11,7 @@ import (
 	"github.com/countersign/countersign/internal/approval"
 )
 
-func TestTrustedPrograms(t *testing.T) {
+func TestTrustedAutomation(t *testing.T) {
 	rules := []v1alpha2.ApprovalRule{{Name: "qa", RequiredApprovals: 1, Groups: []string{"qa"}}}
 	trusting := func(rules []v1alpha2.ApprovalRule, users ...string) (p v1alpha2.ApprovalPolicy) {
 		p.Spec = v1alpha2.ApprovalPolicySpec{Namespaces: []string{"shop"}, Rules: rules}

@@ -1,10 +1,10 @@
 // Copyright The Countersign Authors.
 // SPDX-License-Identifier: Apache-2.0
 
-// Package stepjob builds the Job for an item of spec.prePromotionJobs. Most items are only a command, such as args: [migrate].
+// Package prepromotion builds the Job for an item of spec.prePromotionJobs. Most items are only a command, such as args: [migrate].
 // That command runs in the Pod template of the application, so it has the same image, variables and volumes as the approved
 // revision.
-package stepjob
+package prepromotion
 
 import (
 	"cmp"
@@ -24,9 +24,9 @@ const defaultContainer = "kubectl.kubernetes.io/default-container"
 
 // Ambiguous returns a message for each command that could run in several containers. A chart can list a new sidecar first.
 func Ambiguous(spec resolved.Spec) (problems []string) {
-	for _, step := range spec.Steps() {
-		workload := Workload(spec, &step)
-		if workload == nil || step.Container != "" || len(workload.Template.Spec.Containers) < 2 {
+	for _, job := range spec.PrePromotionJobs() {
+		workload := Workload(spec, &job)
+		if workload == nil || job.Container != "" || len(workload.Template.Spec.Containers) < 2 {
 			continue
 		}
 		var names []string
@@ -36,7 +36,7 @@ func Ambiguous(spec resolved.Spec) (problems []string) {
 		if !slices.Contains(names, workload.Template.Annotations[defaultContainer]) {
 			problems = append(problems, fmt.Sprintf("spec.prePromotionJobs[name=%s].container is missing, "+
 				"and the Pod has several containers; "+
-				"write one of: %s", step.Name, strings.Join(names, ", ")))
+				"write one of: %s", job.Name, strings.Join(names, ", ")))
 		}
 	}
 	return problems
@@ -46,20 +46,20 @@ func Ambiguous(spec resolved.Spec) (problems []string) {
 // workload.
 //
 //guard:i20
-func Workload(spec resolved.Spec, step *v1alpha2.PrePromotionJob) *resolved.Workload {
-	if !step.IsCommand() {
+func Workload(spec resolved.Spec, job *v1alpha2.PrePromotionJob) *resolved.Workload {
+	if !job.IsCommand() {
 		return nil
 	}
-	return spec.Target(step.Workload)
+	return spec.Target(job.Workload)
 }
 
 // Container returns the index of the container that runs a command, or -1 if the template lacks it.
 //
 //guard:i20
-func Container(template *corev1.PodTemplateSpec, step *v1alpha2.PrePromotionJob) int {
-	name := cmp.Or(step.Container, template.Annotations[defaultContainer])
+func Container(template *corev1.PodTemplateSpec, job *v1alpha2.PrePromotionJob) int {
+	name := cmp.Or(job.Container, template.Annotations[defaultContainer])
 	i := slices.IndexFunc(template.Spec.Containers, func(c corev1.Container) bool { return c.Name == name })
-	if i < 0 && step.Container == "" && len(template.Spec.Containers) > 0 {
+	if i < 0 && job.Container == "" && len(template.Spec.Containers) > 0 {
 		return 0
 	}
 	return i
@@ -74,14 +74,14 @@ const neverReady = "countersign.dev/never-ready"
 // …`.
 //
 //guard:i20
-func Of(spec resolved.Spec, step *v1alpha2.PrePromotionJob) (job *v1alpha2.JobCheck, problem string) {
-	job = step.Job.Fields().DeepCopy()
-	if !step.IsCommand() {
+func Of(spec resolved.Spec, item *v1alpha2.PrePromotionJob) (job *v1alpha2.JobCheck, problem string) {
+	job = item.Job.Fields().DeepCopy()
+	if !item.IsCommand() {
 		return job, ""
 	}
-	workload := Workload(spec, step)
+	workload := Workload(spec, item)
 	if workload == nil {
-		return nil, fmt.Sprintf(".workload is %q; write the name of a Deployment in spec.workloads", step.Workload)
+		return nil, fmt.Sprintf(".workload is %q; write the name of a Deployment in spec.workloads", item.Workload)
 	}
 
 	template := workload.Template.DeepCopy()
@@ -89,30 +89,30 @@ func Of(spec resolved.Spec, step *v1alpha2.PrePromotionJob) (job *v1alpha2.JobCh
 	if len(containers) == 0 {
 		return nil, ""
 	}
-	i := Container(template, step)
+	i := Container(template, item)
 	if i < 0 {
-		return nil, fmt.Sprintf(".container is %q; write the name of a container, such as %s", step.Container, containers[0].Name)
+		return nil, fmt.Sprintf(".container is %q; write the name of a container, such as %s", item.Container, containers[0].Name)
 	}
-	convertToStepPod(&template.Spec, i, step)
+	convertToJobPod(&template.Spec, i, item)
 	job.Template.Raw, _ = json.Marshal(template) // it came from JSON
 	return job, ""
 }
 
-// convertToStepPod changes a Pod of the application, so that the container at an index runs the command of a step once.
+// convertToJobPod changes a Pod of the application, so that the container at an index runs the command of a Job once.
 //
-// For example, a Pod has the containers app and db-proxy, and the step runs in app. Afterwards, app is the only container,
+// For example, a Pod has the containers app and db-proxy, and the Job runs in app. Afterwards, app is the only container,
 // and has no ports and no probes. db-proxy is a sidecar, which Kubernetes stops when the command has ended.
 //
 //guard:i20
-func convertToStepPod(pod *corev1.PodSpec, index int, step *v1alpha2.PrePromotionJob) {
+func convertToJobPod(pod *corev1.PodSpec, index int, job *v1alpha2.PrePromotionJob) {
 	container := pod.Containers[index]
-	container.Args = step.Args
-	if len(step.Command) > 0 {
-		container.Command = step.Command
+	container.Args = job.Args
+	if len(job.Command) > 0 {
+		container.Command = job.Command
 	}
 	container.Lifecycle = nil
 	removePortsAndProbes(&container)
-	isSkipped := func(c corev1.Container) bool { return slices.Contains(step.SkipInitContainers, c.Name) }
+	isSkipped := func(c corev1.Container) bool { return slices.Contains(job.SkipInitContainers, c.Name) }
 	pod.InitContainers = slices.DeleteFunc(pod.InitContainers, isSkipped)
 
 	for _, sidecar := range slices.Delete(pod.Containers, index, index+1) {

@@ -26,25 +26,25 @@ func heldStep(name string) fieldsOf {
 }
 
 // awaitStep waits until a step of a digest has a state.
-func (s *shop) awaitStep(t testing.TB, digest, name string, state v1alpha2.JobState) (step v1alpha2.PrePromotionJobStatus) {
+func (s *shop) awaitStep(t testing.TB, digest, name string, state v1alpha2.JobState) (job v1alpha2.PrePromotionJobStatus) {
 	t.Helper()
 	s.Await(t, "step "+name+" is "+string(state), func(r *v1alpha2.Release) bool {
-		for _, step = range r.Status.PrePromotionJobs {
-			if step.Digest == digest && step.Name == name && step.State == state {
+		for _, job = range r.Status.PrePromotionJobs {
+			if job.Digest == digest && job.Name == name && job.State == state {
 				return true
 			}
 		}
 		return false
 	})
-	return step
+	return job
 }
 
 // podOfStep waits until Kubernetes has created the Pod of a step.
-func (s *shop) podOfStep(t testing.TB, step v1alpha2.PrePromotionJobStatus) (pod *unstructured.Unstructured) {
+func (s *shop) podOfStep(t testing.TB, job v1alpha2.PrePromotionJobStatus) (pod *unstructured.Unstructured) {
 	t.Helper()
 	framework.Eventually(t, "the step has a Pod", func() error {
 		list, err := s.admin.resource("pods", s.Namespace).List(framework.Context(),
-			metav1.ListOptions{LabelSelector: v1alpha2.JobLabel + "=" + step.Job.Name})
+			metav1.ListOptions{LabelSelector: v1alpha2.JobLabel + "=" + job.Job.Name})
 		if err != nil || len(list.Items) != 1 {
 			return errors.New("it has not exactly one")
 		}
@@ -55,9 +55,9 @@ func (s *shop) podOfStep(t testing.TB, step v1alpha2.PrePromotionJobStatus) (pod
 }
 
 // letRun removes the scheduling gate. The simulated kubelet then lets the Pod succeed.
-func (s *shop) letRun(t testing.TB, step v1alpha2.PrePromotionJobStatus) {
+func (s *shop) letRun(t testing.TB, job v1alpha2.PrePromotionJobStatus) {
 	t.Helper()
-	_, err := s.admin.resource("pods", s.Namespace).Patch(framework.Context(), s.podOfStep(t, step).GetName(), types.MergePatchType,
+	_, err := s.admin.resource("pods", s.Namespace).Patch(framework.Context(), s.podOfStep(t, job).GetName(), types.MergePatchType,
 		[]byte(`{"spec":{"schedulingGates":null}}`), metav1.PatchOptions{})
 	if err != nil {
 		t.Fatal(err)
@@ -100,26 +100,26 @@ func TestSteps(t *testing.T) {
 			t.Fatalf("Job %s exists before the approval", jobs[0].GetName())
 		}
 		digest := approve(t)
-		step := s.awaitStep(t, digest, "migrate", v1alpha2.JobRunning)
-		pod, jobs := s.podOfStep(t, step), s.admin.resource("jobs", s.Namespace)
+		prePromotionJob := s.awaitStep(t, digest, "migrate", v1alpha2.JobRunning)
+		pod, jobs := s.podOfStep(t, prePromotionJob), s.admin.resource("jobs", s.Namespace)
 		if rel := s.Release(t); rel.Status.Phase != v1alpha2.PhaseRunningJobs || len(rel.Status.Candidate.Config) != 1 {
 			t.Fatal(framework.Describe(rel))
 		} else if text, _ := pod.MarshalJSON(); !strings.Contains(string(text), rel.Status.Candidate.Config[0].Copy) {
 			t.Errorf("the Pod does not use the approved copy: %s", text)
 		}
-		_, err := jobs.Patch(framework.Context(), step.Job.Name, types.MergePatchType, []byte(`{"spec":{"suspend":true}}`), metav1.PatchOptions{})
+		_, err := jobs.Patch(framework.Context(), prePromotionJob.Job.Name, types.MergePatchType, []byte(`{"spec":{"suspend":true}}`), metav1.PatchOptions{})
 		framework.ExpectDenied(t, "suspending it", err, jobPolicy)
-		_, err = jobs.Patch(framework.Context(), step.Job.Name, types.MergePatchType, []byte(`{"status":{"succeeded":1}}`),
+		_, err = jobs.Patch(framework.Context(), prePromotionJob.Job.Name, types.MergePatchType, []byte(`{"status":{"succeeded":1}}`),
 			metav1.PatchOptions{}, "status")
 		framework.ExpectDenied(t, "writing its result", err, jobPolicy)
-		framework.ExpectDenied(t, "deleting it", jobs.Delete(framework.Context(), step.Job.Name, metav1.DeleteOptions{}), jobPolicy)
+		framework.ExpectDenied(t, "deleting it", jobs.Delete(framework.Context(), prePromotionJob.Job.Name, metav1.DeleteOptions{}), jobPolicy)
 		_, err = s.admin.resource("pods", s.Namespace).Patch(framework.Context(), pod.GetName(), types.MergePatchType,
 			[]byte(`{"status":{"phase":"Succeeded"}}`), metav1.PatchOptions{}, "status")
 		framework.ExpectDenied(t, "writing the result of its Pod", err, "only Kubernetes may")
-		s.letRun(t, step)
+		s.letRun(t, prePromotionJob)
 		s.AwaitActive(t, digest)
-		if steps := s.stored(t, digest).Spec.PrePromotionJobs; len(s.jobs(t)) != 1 || len(steps) != 1 || steps[0].Name != "migrate" {
-			t.Errorf("there are %d Jobs, and the stored revision has the steps %v", len(s.jobs(t)), steps)
+		if prePromotionJobs := s.stored(t, digest).Spec.PrePromotionJobs; len(s.jobs(t)) != 1 || len(prePromotionJobs) != 1 || prePromotionJobs[0].Name != "migrate" {
+			t.Errorf("there are %d Jobs, and the stored revision has the steps %v", len(s.jobs(t)), prePromotionJobs)
 		}
 	})
 	t.Run("a failed step halts the candidate with its logs", func(t *testing.T) {
@@ -131,10 +131,10 @@ func TestSteps(t *testing.T) {
 		s.Annotate(t, "dev", v1alpha2.RetryAnnotation, halted(t, "Its last log lines: adding a column | it exists already"))
 	})
 	t.Run("after a retry, a Job that disappears has an unknown result", func(t *testing.T) {
-		step := s.awaitStep(t, approve(t), "migrate", v1alpha2.JobRunning)
-		s.podOfStep(t, step)
-		framework.Must(t, collector.resource("jobs", s.Namespace).Delete(framework.Context(), step.Job.Name, metav1.DeleteOptions{PropagationPolicy: new(metav1.DeletePropagationBackground)}))
-		if halted(t, "result unknown"); hasJob(s.jobs(t), step.Job.Name) {
+		prePromotionJob := s.awaitStep(t, approve(t), "migrate", v1alpha2.JobRunning)
+		s.podOfStep(t, prePromotionJob)
+		framework.Must(t, collector.resource("jobs", s.Namespace).Delete(framework.Context(), prePromotionJob.Job.Name, metav1.DeleteOptions{PropagationPolicy: new(metav1.DeletePropagationBackground)}))
+		if halted(t, "result unknown"); hasJob(s.jobs(t), prePromotionJob.Job.Name) {
 			t.Error("the operator has created the Job again")
 		}
 	})
@@ -144,11 +144,11 @@ func TestSteps(t *testing.T) {
 		}}}}
 		s.Apply(t, "dev", s.manifest(t, "v4", set("spec.prePromotionJobs", []any{podless})))
 		digest := approve(t)
-		step := s.awaitStep(t, digest, "migrate", v1alpha2.JobRunning)
+		prePromotionJob := s.awaitStep(t, digest, "migrate", v1alpha2.JobRunning)
 		s.Await(t, "the status says why it waits", func(r *v1alpha2.Release) bool {
 			return strings.Contains(r.Status.WaitingFor, "cannot create its Pod")
 		})
-		job, err := s.admin.resource("jobs", s.Namespace).Get(framework.Context(), step.Job.Name, metav1.GetOptions{})
+		job, err := s.admin.resource("jobs", s.Namespace).Get(framework.Context(), prePromotionJob.Job.Name, metav1.GetOptions{})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -156,7 +156,7 @@ func TestSteps(t *testing.T) {
 			t.Errorf("the Job has a deadline: %s", text)
 		}
 		s.Annotate(t, "dev", v1alpha2.AbortAnnotation, digest)
-		s.awaitJobs(t, func(jobs []unstructured.Unstructured) bool { return !hasJob(jobs, step.Job.Name) })
+		s.awaitJobs(t, func(jobs []unstructured.Unstructured) bool { return !hasJob(jobs, prePromotionJob.Job.Name) })
 	})
 	t.Run("an invalid template is refused", func(t *testing.T) {
 		bad := fieldsOf{"name": "migrate", "job": fieldsOf{"template": fieldsOf{"spec": fieldsOf{"container": "x"}}}}
@@ -165,13 +165,13 @@ func TestSteps(t *testing.T) {
 	})
 	t.Run("a step outlasts a foreground deletion of its Release", func(t *testing.T) {
 		s.Apply(t, "dev", s.manifest(t, "v3", steps))
-		step := s.awaitStep(t, approve(t), "migrate", v1alpha2.JobRunning)
-		s.podOfStep(t, step)
+		prePromotionJob := s.awaitStep(t, approve(t), "migrate", v1alpha2.JobRunning)
+		s.podOfStep(t, prePromotionJob)
 		framework.Must(t, s.admin.resource("releases", s.Namespace).Delete(framework.Context(), shopName, metav1.DeleteOptions{PropagationPolicy: new(metav1.DeletePropagationForeground)}))
 		s.Await(t, "only the operator keeps the Release", func(r *v1alpha2.Release) bool {
 			return len(r.Finalizers) == 1 && r.Status.Phase == v1alpha2.PhaseDeleting && strings.Contains(r.Status.WaitingFor, "pre-promotion Job migrate to finish")
 		})
-		s.letRun(t, step)
+		s.letRun(t, prePromotionJob)
 		s.awaitJobs(t, func(jobs []unstructured.Unstructured) bool { return len(jobs) == 0 })
 	})
 }
