@@ -10,6 +10,7 @@ metadata:
   annotations:
     helm.sh/resource-policy: keep
     argocd.argoproj.io/sync-options: Prune=false,Delete=false,ServerSideApply=true
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
     controller-gen.kubebuilder.io/version: v0.23.0
   name: auditrecords.countersign.dev
 spec:

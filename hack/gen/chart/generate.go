@@ -104,11 +104,13 @@ var edits = map[string][]edit{
 	}},
 }
 
-// keep tells Helm and Argo CD never to delete a CRD, even after crds.enabled is turned off. A client-side apply would store the whole
-// CRD in an annotation. See https://argo-cd.readthedocs.io/en/stable/user-guide/sync-options/.
+// keep tells Helm and Argo CD never to delete a CRD, even after crds.enabled is turned off, and not to report it as drift then. A
+// client-side apply would store the whole CRD in an annotation.
+// See https://argo-cd.readthedocs.io/en/stable/user-guide/sync-options/.
 var keep = edit{from: "  annotations:\n    controller-gen", to: `  annotations:
     helm.sh/resource-policy: keep
     argocd.argoproj.io/sync-options: Prune=false,Delete=false,ServerSideApply=true
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
     controller-gen`, times: 1}
 
 // onlyWatchedNamespaces keeps the API server from sending the Secrets and workloads of other namespaces to the webhook.

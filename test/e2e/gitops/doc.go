@@ -6,6 +6,7 @@
 //	make test-e2e SUITE=gitops
 //	make test-e2e SUITE=gitops RUN=TestScenarios/flux/veto
 //	make test-e2e SUITE=gitops RUN=TestScenarios//veto      # with every tool
+//	make test-e2e SUITE=gitops RUN=TestInstallation         # Argo CD installs Countersign
 //	make test-e2e SUITE=gitops RUN=TestCodeReviews          # Gitea, cosign and Flux
 //
 // Each scenario has its own namespace and Git repository. It commits manifests and approves them, while a client sends

@@ -52,11 +52,16 @@ type platform struct {
 	controllers []*process.Process
 }
 
-// newPlatform starts the cluster, and creates the namespaces and ServiceAccounts of all controllers.
 func newPlatform(t *testing.T) *platform {
+	p := newPlatformWithoutCountersign(t)
+	p.Install(t, framework.InstallOptions{})
+	return p
+}
+
+// newPlatformWithoutCountersign starts the cluster, and creates the namespaces and ServiceAccounts of all controllers.
+func newPlatformWithoutCountersign(t *testing.T) *platform {
 	p := &platform{dir: t.TempDir()}
 	p.Cluster = framework.StartCluster(t, framework.ClusterOptions{Name: "gitops"})
-	p.Install(t, framework.InstallOptions{})
 	p.Kubectl(t, framework.Admin, "apply", "--server-side", "-f", "test/e2e/gitops/testdata/platform.yaml")
 	return p
 }
