@@ -199,12 +199,31 @@ func (r *run) addLeftOverServices(twin map[string][]string) {
 	}
 }
 
+// failVetoedRollouts expects no updated Pods in each Deployment whose template a veto has stopped. That makes Helm and kubectl fail.
+func (s *snapshot) failVetoedRollouts(twin map[string][]string) {
+	status := s.release().Status
+	if status.Phase != v1alpha2.PhaseRejected || status.Active == nil {
+		return
+	}
+	for _, source := range status.Candidate.Sources {
+		key := string(source.Kind) + " " + source.Name
+		if source.Kind != v1alpha2.Deployment || twin[key] == nil || slices.Contains(status.Active.Sources, source) {
+			continue
+		}
+		const updatedReplicas = 2
+		counts := strings.Fields(twin[key][0])
+		counts[updatedReplicas] = "0"
+		twin[key] = []string{strings.Join(counts, " ")}
+	}
+}
+
 // differs returns the first difference to the twin, or nil.
 func (r *run) differs(s, twin *snapshot) *failure {
 	have := s.facts()
 	want := twin.facts()
 	r.addLeftOverServices(want)
 	r.intended(have, want)
+	s.failVetoedRollouts(want)
 	for _, key := range sets.List(sets.KeySet(have).Union(sets.KeySet(want))) {
 		if !slices.Equal(have[key], want[key]) {
 			return fail(difference, "%s\n  have %q\n  twin %q", key, have[key], want[key])
