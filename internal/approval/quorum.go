@@ -26,6 +26,8 @@ type seating struct {
 	voters []voter
 	// holders has the assigned approvers as indexes into `voters`, by seatGroup.
 	holders [][]int
+	// searchOrder has the indexes of the seatGroups, in the order in which findSeat tries them.
+	searchOrder []int
 	// perChange has the seating of each change that has code reviews. Only the seating that fillSeats returns has this list.
 	perChange []*seating
 }
@@ -82,12 +84,31 @@ func byProgress(a, b *seating) int {
 // for the one that helps most. This is a maximum bipartite matching of approvers and required approvals over
 // all policies. People who approved earlier are assigned first.
 func (b *ballot) assignSeats(now time.Time, approvals []int) *seating {
-	s := &seating{ballot: b, now: now, holders: make([][]int, len(b.seatGroups))}
+	s := &seating{ballot: b, now: now, holders: make([][]int, len(b.seatGroups)), searchOrder: narrowestFirst(b.seatGroups)}
 	s.groupByPerson(approvals)
 	for i := range s.voters {
 		s.findSeat(i, make([]bool, len(b.seatGroups)))
 	}
 	return s
+}
+
+// narrowestFirst sorts the indexes of groups by the number of names that they accept. The missing approvals are then those that the
+// most people can give. For example, one rule accepts qa or security, and another only security. An approver from security counts
+// for the second, so the status asks both groups for the other approval.
+func narrowestFirst(groups []seatGroup) []int {
+	order := make([]int, len(groups))
+	names := make([]int, len(groups))
+	for i, group := range groups {
+		order[i] = i
+		for _, rule := range group.acceptedRules {
+			names[i] += len(rule.Users) + len(rule.Groups)
+			if rule.RBAC {
+				names[i]++
+			}
+		}
+	}
+	slices.SortStableFunc(order, func(a, b int) int { return cmp.Compare(names[a], names[b]) })
+	return order
 }
 
 // groupByPerson groups the valid approvals by person.
@@ -129,7 +150,7 @@ func (s *seating) isValidForAnySeat(vote int) bool {
 //
 //guard:i6
 func (s *seating) findSeat(voterIndex int, visited []bool) bool {
-	for groupIndex := range s.ballot.seatGroups {
+	for _, groupIndex := range s.searchOrder {
 		if visited[groupIndex] || s.approvalFor(voterIndex, groupIndex) < 0 {
 			continue
 		}

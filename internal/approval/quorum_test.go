@@ -24,6 +24,8 @@ func TestSeats(t *testing.T) {
 			because: v1alpha2.ReasonAwaitingApproval, filled: "1/2", seats: []string{"prod/qa=bob"}, missing: []string{"prod/sec:1"}, message: "prod/sec needs 1 more approval, from a member of sec"},
 		"sec/32 two policies and one person": {reason: "sec/32: one person does not fill rules of two policies", policies: []approval.Policy{policy("a", users("qa", 1, "bob")), policy("b", users("qa", 1, "bob"))}, votes: []approval.Vote{yes("bob")},
 			because: v1alpha2.ReasonUnsatisfiable, filled: "1/2", seats: []string{"a/qa=bob"}, message: "b/qa needs 1 more approval, but no other user can approve: ask the owners of policy b to add people"},
+		"NarrowestRule": {reason: "the missing approval is the one that more people can give", policies: []approval.Policy{policy("a", group("team", 1, "qa", "sec")), policy("b", group("sec", 1, "sec"))}, votes: []approval.Vote{yes("bob", "sec")},
+			because: v1alpha2.ReasonAwaitingApproval, filled: "1/2", seats: []string{"b/sec=bob"}, missing: []string{"a/team:1"}},
 		"CountTwo": {reason: "a rule may have several seats", policies: []approval.Policy{policy("prod", group("qa", 2, "qa"))}, votes: []approval.Vote{yes("bob", "qa"), yes("carol", "qa")},
 			outcome: approval.Approved, because: v1alpha2.ReasonQuorumMet, filled: "2/2", seats: []string{"prod/qa=bob", "prod/qa=carol"}},
 		"CountTwoHalf": {reason: "all seats of a rule have to be filled", policies: []approval.Policy{policy("prod", group("qa", 3, "qa"))}, votes: []approval.Vote{yes("bob", "qa")},
