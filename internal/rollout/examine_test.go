@@ -17,6 +17,7 @@ import (
 	"unicode/utf8"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/util/diff"
 
 	"github.com/countersign/countersign/api/kstatustest"
 	"github.com/countersign/countersign/api/v1alpha2"
@@ -68,10 +69,16 @@ func (w *model) ignoresDerived(s world.World, d effect.Decision) {
 		{Type: v1alpha2.ConditionStalled, Status: metav1.ConditionTrue, Reason: v1alpha2.ReasonDrifted},
 	}
 	st.Votes = []v1alpha2.VoteStatus{{Key: "mallory", User: "mallory", Decision: "approve", Counted: true, Message: "it is not"}}
+	for _, vote := range s.Release.Status.Votes {
+		if vote.Rejects { // This internal field is not derived: only it shows that a missing rejection was withdrawn.
+			st.Votes = append(st.Votes, v1alpha2.VoteStatus{Key: vote.Key, User: vote.User, Rejects: true, Message: "garbage"})
+		}
+	}
 	s.Release.Status = *st
 	g := rollout.Decide(s)
 	if !reflect.DeepEqual(g.Actions, d.Actions) || !reflect.DeepEqual(g.Checks, d.Checks) || !g.WakeAt.Equal(d.WakeAt) || !reflect.DeepEqual(facts(g.Status), facts(d.Status)) {
-		w.t.Errorf("the decision depends on derived fields: %v, without them %v", g.Actions, d.Actions)
+		w.t.Errorf("the decision depends on derived fields: actions %v, without them %v; wakes at %s, without them %s; status: %s",
+			g.Actions, d.Actions, g.WakeAt, d.WakeAt, diff.Diff(facts(d.Status), facts(g.Status)))
 	}
 }
 
