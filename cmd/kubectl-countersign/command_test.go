@@ -103,6 +103,11 @@ func TestVote(t *testing.T) {
 		{name: "no", asks: true, args: "approve shop", says: []string{"the plugin changed nothing"}, prepare: func(*terminal) io.Reader { return answer("n\n") }},
 		{name: "no answer", asks: true, args: "approve shop", says: []string{"the plugin changed nothing"}, prepare: func(*terminal) io.Reader { return answer("") }},
 		{name: "another digest", args: "approve shop --digest " + other, says: []string{"does not name the full digest of the current candidate", "kubectl countersign diff shop -n shop"}},
+		{name: "the promoted digest", args: "approve shop --digest " + other, says: []string{"already promoted, and there is a newer candidate"},
+			prepare: func(s *terminal) io.Reader {
+				change(s, func(rel *v1alpha2.Release) { rel.Status.Active.Digest = other })
+				return answer("")
+			}},
 		{name: "the beginning of a digest", args: "approve shop --digest " + digest[:20], says: []string{"does not name the full digest of the current candidate"}},
 		{name: "changed meanwhile", asks: true, args: "approve shop", says: []string{"while you were reading"},
 			prepare: func(s *terminal) io.Reader {
@@ -176,7 +181,7 @@ func TestSlotOfTheVoter(t *testing.T) {
 	s.wants(t, nil, "withdraw shop", false, "has no vote on Release shop") // without the webhook, the vote has no receipt
 	s.person = bob
 	s.wants(t, nil, "comment shop -m fine", true, "Added the comment")
-	s.wants(t, nil, "withdraw shop", true, "Your vote on Release shop is withdrawn")
+	s.wants(t, nil, "withdraw shop", true, "Too late: the revision that you approved already receives traffic", "To roll back")
 	if rel := s.release(t); rel.Annotations[v1alpha2.CommentPrefix+"bob"] != "fine" || rel.Annotations[v1alpha2.VotePrefix+"bob"] != "" {
 		t.Errorf("annotations are %v", rel.Annotations)
 	}

@@ -95,7 +95,7 @@ func describeStart(rel *v1alpha2.Release, policies []approval.Policy) string {
 	case approval.NeedsNoApproval(policies):
 		return "Its promotion needs no approval"
 	case status.Phase == v1alpha2.PhaseObserving && status.Previous != nil:
-		return start + ". They wait until the observation ends or the Release is rolled back"
+		return start + ". First, the observation of the active revision must end"
 	}
 	return start
 }

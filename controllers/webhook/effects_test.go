@@ -69,7 +69,7 @@ func TestEffectOfAWrite(t *testing.T) {
 		}, waits + "No ApprovalPolicy covers this namespace"},
 		"during an observation": {"v3", func(rel *v1alpha2.Release, _ *v1alpha2.ApprovalPolicy) {
 			rel.Status.Phase = v1alpha2.PhaseObserving
-		}, waits + "New Pods start before the approval, without traffic. They wait until the observation ends"},
+		}, waits + "New Pods start before the approval, without traffic. First, the observation of the active revision must end"},
 		"a paused Release": {"v3", func(rel *v1alpha2.Release, _ *v1alpha2.ApprovalPolicy) { rel.Spec.Paused = true }, waits + "The Release is paused"},
 	} {
 		rel := manifest()

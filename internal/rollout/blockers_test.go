@@ -213,7 +213,7 @@ func TestWhatUsersGetBeforeTheFirstPromotion(t *testing.T) {
 		want    string
 	}{
 		"nothing has run":    {nil, "No version is released yet"},
-		"adopted Pods serve": {[]func(*model){withAdopted}, "Users get the version that ran before"},
+		"adopted Pods serve": {[]func(*model){withAdopted}, "Users get the unapproved version from before the Release"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newModel(t, row.changes...)

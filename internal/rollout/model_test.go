@@ -37,7 +37,7 @@ func (w *model) run() {
 		if !w.postponed.IsZero() {
 			return
 		}
-		if w.quiet(); !strings.Contains(w.rel.Status.WaitingFor, "more changes") {
+		if w.quiet(); !strings.Contains(w.rel.Status.WaitingFor, "the rest of the apply") {
 			return
 		}
 		w.now = w.last.WakeAt

@@ -326,7 +326,7 @@ func (f Facts) describeTests() string {
 	case len(passed) > 0:
 		return "It passed " + nameFew("check", passed) + ". " + f.Untested
 	case f.Untested == "":
-		return "Only that it starts. It has no checks"
+		return "Only that it starts. It has no pre-promotion checks"
 	}
 	return "Nothing yet. " + f.Untested
 }

@@ -76,7 +76,6 @@ func (p *plugin) reinstate(ctx context.Context, s *session.Session, rel *v1alpha
 }
 
 func (p *plugin) endObservationCommand() *cobra.Command {
-	var yes bool
 	end := func(ctx context.Context, s *session.Session, rel *v1alpha2.Release) error {
 		if !approval.WaitsForObservation(&rel.Status) {
 			return fmt.Errorf("no candidate of Release %s waits for an observation\nSee its state: %s",
@@ -87,7 +86,7 @@ func (p *plugin) endObservationCommand() *cobra.Command {
 			"Pods first.", versions.Candidate, versions.Previous)
 		p.printLine("If %s is broken, roll back instead, which also lets %s start: %s",
 			versions.Active, versions.Candidate, wording.PluginCommand(rel, "rollback"))
-		if !yes {
+		if !p.yes {
 			move := s.ReadMove(ctx, rel, view.ToCandidate)
 			p.printLine("%s", move.Text(p.outputStyle()))
 			p.printLine("When the candidate has its checks and approvals, the operator moves %s.", describeMove(rel, move.From, move.To))
@@ -99,8 +98,7 @@ func (p *plugin) endObservationCommand() *cobra.Command {
 		return p.sendRequest(ctx, s, rel, v1alpha2.EndObservationAnnotation, request, "Requested to end the observation.")
 	}
 	cmd := p.newReleaseCommand("end-observation", "End the observation period, so that a hotfix starts now", withRelease(end))
-	cmd.Flags().BoolVar(&yes, "yes", false, "Skip the confirmation prompt")
-	return cmd
+	return p.withYesFlag(cmd)
 }
 
 func (p *plugin) restartCommand() *cobra.Command {

@@ -147,10 +147,15 @@ func (o *batchOptions) addReleases(ctx context.Context, clusters []*clusterRelea
 func (o *batchOptions) expectDigests() {
 	b := &o.batch
 	for _, it := range b.Items {
-		if it.State == view.StateReady && (it.Digest == "" || !slices.Contains(o.digests, it.Digest)) {
-			it.Fail(fmt.Errorf("--digest does not name the full digest of the current candidate\n"+
-				"Review it: kubectl countersign diff %s -n %s", it.Name, it.Namespace))
+		isNamed := it.Digest != "" && slices.Contains(o.digests, it.Digest)
+		if it.State != view.StateReady || isNamed {
+			continue
 		}
+		problem := "--digest does not name the full digest of the current candidate, which may have changed since your review"
+		if it.Active != "" && slices.Contains(o.digests, it.Active) {
+			problem = "--digest names the revision that is already promoted, and there is a newer candidate"
+		}
+		it.Fail(fmt.Errorf("%s\nReview it: kubectl countersign diff %s -n %s", problem, it.Name, it.Namespace))
 	}
 	if b.Count(view.StateFailed) > 0 {
 		return // the other digests can belong to these failures

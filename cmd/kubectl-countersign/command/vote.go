@@ -39,11 +39,12 @@ func (p *plugin) withdrawCommand() *cobra.Command {
 		if err := s.Withdraw(ctx, rel, slot); err != nil {
 			return err
 		}
-		p.printLine("Your vote on Release %s is withdrawn.", name)
 		if a := rel.Status.Active; a != nil && a.Digest == voted {
-			p.printLine("The revision already receives traffic. To roll it back: %s", wording.PluginCommand(rel, "rollback"))
+			p.printLine("Too late: the revision that you approved already receives traffic. Your annotation is removed, "+
+				"but the audit trail keeps the approval.\nTo roll back: %s", wording.PluginCommand(rel, "rollback"))
 			return nil
 		}
+		p.printLine("Your vote on Release %s is withdrawn.", name)
 		p.printLine("See the result: %s", wording.PluginCommand(rel, "explain"))
 		return nil
 	})

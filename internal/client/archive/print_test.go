@@ -11,8 +11,12 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/countersign/countersign/api/v1alpha2"
+	"github.com/countersign/countersign/internal/approval"
 	"github.com/countersign/countersign/internal/approval/record"
 	"github.com/countersign/countersign/internal/client/records"
 )
@@ -150,4 +154,12 @@ func TestRecordsAfterTheHeadChangeNoAnchoredRow(t *testing.T) {
 	if has(t, got, "reviewed by bob@example.com"); strings.Contains(got, "(canceled)") {
 		t.Errorf("a record that is not anchored cancels one that is:\n%s", got)
 	}
+}
+
+func TestAPolicyShowsReadableDurations(t *testing.T) {
+	spec := v1alpha2.ApprovalPolicySpec{
+		BreakGlass: &v1alpha2.BreakGlass{ReviewWithin: metav1.Duration{Duration: 48 * time.Hour}},
+		Windows:    &v1alpha2.Windows{Allow: []v1alpha2.Window{{Schedule: "0 9 * * *", Duration: metav1.Duration{Duration: time.Hour}}}},
+	}
+	has(t, string(withReadableDurations(approval.FromSpec("prod", spec))), `"reviewWithin":"48h0m0s"`, `"duration":"1h0m0s"`)
 }

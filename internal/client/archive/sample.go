@@ -10,9 +10,11 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/countersign/countersign/api/v1alpha2"
 	"github.com/countersign/countersign/internal/approval"
@@ -356,12 +358,21 @@ func (d *document) describeEvidence(e *record.Evidence) {
 	}
 	d.addKeys(e.Keys)
 	for _, policy := range e.PolicyContents {
-		d.addYAML("Policy "+policy.Name+" at the switch", struct {
-			approval.Policy
-			ValidFor string `json:"validFor"` // the record has nanoseconds
-		}{policy, policy.ValidFor.String()})
+		d.addYAML("Policy "+policy.Name+" at the switch", withReadableDurations(policy))
 	}
 	d.addYAML("Content of the revision", json.RawMessage(e.Content))
+}
+
+var nanoseconds = regexp.MustCompile(`"(validFor|reviewWithin|duration)":"(\d+)"`)
+
+// withReadableDurations returns a policy with durations such as 48h0m0s. An AuditRecord has them in nanoseconds.
+func withReadableDurations(policy approval.Policy) json.RawMessage {
+	text, _ := json.Marshal(policy) // it came from JSON
+	return nanoseconds.ReplaceAllFunc(text, func(field []byte) []byte {
+		match := nanoseconds.FindSubmatch(field)
+		duration, _ := time.ParseDuration(string(match[2]) + "ns") // it came from a Duration
+		return fmt.Appendf(nil, "%q:%q", match[1], duration)
+	})
 }
 
 // sourceRows returns one row for each image and for the manifests, with the state of its attestation.

@@ -100,7 +100,11 @@ func MoveOf(w *World, destination Destination) Move {
 	if from != "" && w.Revision(from) == nil { // Everything would appear as new.
 		move.Diff.Summary = nil
 	}
-	if move.Diff.Summary == nil {
+	switch {
+	case move.Diff.Summary != nil:
+	case destination == ToCandidate && status.Candidate.Digest == "":
+		move.addAnswer("Changes", "Shown before the approval. The candidate is not prepared yet")
+	default:
 		move.addAnswer("Changes", "Unknown, because the stored revisions could not be read")
 	}
 	return move

@@ -84,7 +84,9 @@ func (c *State) warnOfMissingRoom() {
 	if c.serving.Adoption.FirstRollbackTarget() != nil {
 		needed += c.environment().PodsAt(c.in.Replicas) // for the copy of the old Pods
 	}
-	c.out.Warn("The promotion needs capacity for %s beside the active ones, and the candidate lacks quota, a node or a volume",
-		wording.Plural(int(needed), "Pod")).
-		Advise("With spec.previewReplicas: 1, the other Pods start only after the approval")
+	warning := c.out.Warn("The promotion needs capacity for %s beside the active ones, and the candidate lacks quota, a node or a volume",
+		wording.Plural(int(needed), "Pod"))
+	if c.fullPods() > 1 {
+		warning.Advise("With spec.previewReplicas: 1, the other Pods start only after the approval")
+	}
 }

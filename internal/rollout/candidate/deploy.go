@@ -32,7 +32,7 @@ func (c *State) WaitBeforeDeploying() *effect.Wait {
 	case c.Status != nil && c.YieldsCapacity():
 		return effect.WaitFor("capacity for the active Pods of %s%s", c.serving.Active.Color, c.in.TroubleSuffix(c.serving.Active.Color))
 	case c.WaitsForRestOfApply():
-		return effect.WaitFor("more changes of the same apply")
+		return effect.WaitFor("the rest of the apply")
 	case c.in.AwaitsAdoption():
 		return effect.WaitFor("Deployment %s to finish its rollout (or adopt it as it is: kubectl rollout pause deployment/%[1]s -n %s)",
 			c.in.SourceAwaitingAdoption().Name, c.in.Release.Namespace)

@@ -10,7 +10,6 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha2"
 	"github.com/countersign/countersign/internal/approval"
-	"github.com/countersign/countersign/internal/revision"
 	"github.com/countersign/countersign/internal/rollout/candidate"
 	"github.com/countersign/countersign/internal/rollout/checklist"
 	"github.com/countersign/countersign/internal/rollout/effect"
@@ -104,7 +103,7 @@ func (g *State) waitForPreparation() *effect.Wait {
 	case !g.in.CopiesAreUsable(cand.Config):
 		return effect.WaitFor("the ConfigMap and Secret snapshots").Briefly()
 	case g.in.StoredRevision(cand.Digest) == nil:
-		return effect.WaitFor("ControllerRevision %s", revision.ObjectName(g.in.Release.Name, cand.Digest)).Briefly()
+		return effect.WaitFor("the operator to store the revision").Briefly()
 	}
 	return g.waitForListedJobs()
 }
