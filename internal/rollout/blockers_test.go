@@ -213,7 +213,7 @@ func TestWhatUsersGetBeforeTheFirstPromotion(t *testing.T) {
 		want    string
 	}{
 		"nothing has run":    {nil, "No version is released yet"},
-		"adopted Pods serve": {[]func(*model){withAdopted}, "Users get the unapproved version from before the Release"},
+		"adopted Pods serve": {[]func(*model){withAdopted}, "Users get a version that was not approved through this Release"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newModel(t, row.changes...)

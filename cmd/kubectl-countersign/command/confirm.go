@@ -32,7 +32,7 @@ func (p *plugin) askToConfirm(question, flag, advice string) error {
 	return nil
 }
 
-// withYesFlag lets a person skip the question of confirmTraffic.
+// withYesFlag adds --yes, which skips the confirmation prompt of a command.
 func (p *plugin) withYesFlag(cmd *cobra.Command) *cobra.Command {
 	cmd.Flags().BoolVarP(&p.yes, "yes", "y", false, "Skip the confirmation prompt")
 	return cmd

@@ -93,7 +93,7 @@ func (w *World) IsRolledBack() bool {
 func (w *World) usersGet(version string) string {
 	switch {
 	case version == "" && meta.IsStatusConditionTrue(w.status().Conditions, v1alpha2.ConditionAvailable):
-		return "Users get the unapproved version from before the Release"
+		return "Users get a version that was not approved through this Release"
 	case version == "":
 		return "No version is released yet"
 	case len(cmp.Or(w.status().Active, &v1alpha2.ActiveStatus{}).Services) == 0:
