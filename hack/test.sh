@@ -81,8 +81,14 @@ e2e) e2e "$@" ;;
 *) echo "There is no suite $suite; see: make help" >&2 && exit 2 ;;
 esac
 
-# go test succeeds if -run matches nothing, or if every test skips.
-if [ "$status" = 0 ] && ! grep -qE '"Action":"pass".*"Test":' "${reports[@]}"; then
+# go test succeeds if -run matches nothing, or if every test skips. If -run names a missing subtest, its parent passes, and
+# only the summary of the package says that nothing ran.
+any_test_ran() {
+  grep -qE '"Action":"pass".*"Test":' "${reports[@]}" &&
+    awk '/"Output":"ok / && !/no tests to run/ { found = 1 } END { exit !found }' "${reports[@]}"
+}
+
+if [ "$status" = 0 ] && ! any_test_ran; then
   echo "No test ran. Check the RUN pattern, and the reasons of skipped tests above." >&2
   exit 1
 fi
