@@ -157,7 +157,11 @@ func (s *stage) putTerminatingPods(t *testing.T) {
 		framework.Must(t, deleteForGood(t, s.admin.resource("pods", s.Namespace), name))
 	}
 	s.alter(t, "operator", "pods/unrouted", unroute)
-	s.alter(t, "kubelet", "pods/oversized/status", set("status.message", strings.Repeat("x", 270000)))
+
+	// The apply has no labels. Otherwise the manager of the status would own them too, and no later apply could remove them.
+	status := object(t, "{apiVersion: v1, kind: Pod, metadata: {name: oversized}}")
+	set("status.message", strings.Repeat("x", 270000))(status)
+	s.put(t, "kubelet", status, "status")
 }
 
 func routingLabelRule() rule {
