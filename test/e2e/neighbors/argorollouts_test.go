@@ -89,7 +89,7 @@ func migrateToRelease(t *testing.T, a *testapp.App) {
 
 	deployment := testapp.WriteFile(t, "deployment.yaml", fmt.Sprintf(workloadManifest, "apps/v1", "Deployment"))
 	asDeveloper := fmt.Sprintf(`kubectl() { %q --context %s -n %s "$@"; }`, a.Local.Kubectl(), framework.Developer, a.Namespace)
-	commands := strings.Join(codeBlocks(t, "docs/getting-started/argo-rollouts.md"), "")
+	commands := shellCommands(t, "docs/getting-started/argo-rollouts.md")
 	script := testapp.WriteFile(t, "migrate.sh", asDeveloper+"\n"+strings.ReplaceAll(commands, "deployment.yaml", deployment))
 	a.Exec(t, framework.Command{Path: "bash", Args: []string{"-e", script}})
 

@@ -128,25 +128,39 @@ func newCertificates(t *testing.T) (dir string) {
 	return dir
 }
 
-var fencedCode = regexp.MustCompile("(?s)```\\w*\n(.*?)```")
+var fencedCode = regexp.MustCompile("(?s)```(\\w*)\n(.*?)```")
 
-// codeBlocks returns the code blocks of a documentation page.
-func codeBlocks(t *testing.T, page string) (blocks []string) {
+// codeBlock is a fenced block of a documentation page. Shell commands have no language.
+type codeBlock struct{ language, text string }
+
+func codeBlocks(t *testing.T, page string) (blocks []codeBlock) {
 	t.Helper()
 	text, err := os.ReadFile(filepath.Join(framework.Root(t), page))
 	framework.Must(t, err)
 	for _, match := range fencedCode.FindAllStringSubmatch(string(text), -1) {
-		blocks = append(blocks, match[1])
+		blocks = append(blocks, codeBlock{language: match[1], text: match[2]})
 	}
 	return blocks
+}
+
+// shellCommands returns all commands of a page as one script.
+func shellCommands(t *testing.T, page string) string {
+	t.Helper()
+	var script strings.Builder
+	for _, block := range codeBlocks(t, page) {
+		if block.language == "" {
+			script.WriteString(block.text)
+		}
+	}
+	return script.String()
 }
 
 // codeBlockWith returns the first code block of a page that contains a text.
 func codeBlockWith(t *testing.T, page, text string) string {
 	t.Helper()
 	for _, block := range codeBlocks(t, page) {
-		if strings.Contains(block, text) {
-			return block
+		if strings.Contains(block.text, text) {
+			return block.text
 		}
 	}
 	t.Fatalf("%s has no code block with %q", page, text)
