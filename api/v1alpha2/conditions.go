@@ -203,11 +203,11 @@ const (
 	// Next: change the field that the message names, or name another Service in spec.services.
 	// Run: kubectl get service SERVICE -n NAMESPACE -o yaml
 	ReasonServiceUnsupported = "ServiceUnsupported"
-	// ReasonForeignEndpoints: a Service has manually added endpoints, or selects a Pod with unapproved content. The operator
-	// terminates such a Pod, but does not delete EndpointSlices.
+	// ReasonForeignEndpoints: a listed Service has manually added endpoints, leads to something outside the Release, or selects a Pod
+	// with unapproved content. The operator terminates such a Pod, but cuts no other traffic.
 	//
 	// On: Available=Unknown, Ready=False, Released=False, Stalled=True.
-	// Next: find out who created the EndpointSlice or Endpoints in the message, then delete it. Rollbacks still work.
+	// Next: find out who created the object in the message, then delete it. Rollbacks still work.
 	// Run: kubectl get endpointslices -n NAMESPACE -l kubernetes.io/service-name=SERVICE --show-labels
 	ReasonForeignEndpoints = "ForeignEndpoints"
 	// ReasonSelectorConflict: a Service's selector matches unapproved Pods, or another client keeps changing the

@@ -344,6 +344,8 @@ type RevisionStatus struct {
 	// breakGlassID identifies the use of break-glass that promoted the revision. Unset if it had
 	// all approvals.
 	BreakGlassID string `json:"breakGlassID,omitempty" status:"internal"`
+	// listedServices has the names in the approved spec.services, including those whose optional workload is absent.
+	ListedServices []string `json:"listedServices,omitempty" status:"internal"`
 	// services lists the Services that route to the revision.
 	Services []RoutedService `json:"services,omitempty" status:"internal"`
 	// removedServices lists those of these Services that the approved spec has removed. They route
@@ -355,6 +357,8 @@ type RevisionStatus struct {
 	// replacedPorts lists the ports that Services had before the switch to the revision
 	// changed them. A rollback restores them.
 	ReplacedPorts []RoutedService `json:"replacedPorts,omitempty" status:"internal"`
+	// nodePortChanges lists the approved changes of the Services' types and node ports.
+	NodePortChanges []NodePortChange `json:"nodePortChanges,omitempty" status:"internal"`
 	// postPromotion lists the approved checks for the observation.
 	PostPromotion []Check `json:"postPromotion,omitempty" status:"internal"`
 	// irreversible is the approved value of spec.irreversible.
@@ -435,6 +439,7 @@ type ActiveStatus struct {
 	// Pods again. Unset if that revision failed, and after a rollback.
 	Retired *RevisionStatus `json:"retired,omitempty" status:"internal"`
 	// servicesToReclaim lists the Services of a restored revision that the rolled-back one had removed, with their approved ports.
+	// An entry has no workload if that is absent.
 	ServicesToReclaim []RoutedService `json:"servicesToReclaim,omitempty" status:"internal"`
 
 	// restored is true if a user reinstated the revision after a rollback. It cannot be reinstated
@@ -744,6 +749,11 @@ type CandidateStatus struct {
 	UnknownAuthors UnknownAuthors `json:"unknownAuthors,omitempty"`
 	// routes lists the Services whose workload or selector differs from the active revision. A user who resets one is an author.
 	Routes []CandidateRoute `json:"routes,omitempty" status:"internal"`
+	// servicesWithoutWorkload has the names in spec.services whose optional workload is absent. Admission reserves them before the
+	// promotion, so that nobody can take one during the switch.
+	ServicesWithoutWorkload []string `json:"servicesWithoutWorkload,omitempty" status:"internal"`
+	// takenServices maps each listed Service that another Release would get back with a rollback to that Release.
+	TakenServices map[string]string `json:"takenServices,omitempty" status:"internal"`
 	// unsigned lists each object whose content in the candidate has no signed author. An entry stays as long as the
 	// candidate has that content, even if the object is deleted or recreated.
 	Unsigned []UnsignedContent `json:"unsigned,omitempty" status:"internal"`

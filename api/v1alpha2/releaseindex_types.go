@@ -57,12 +57,20 @@ type ReleaseIndex struct {
 	// +mapType=atomic
 	// +kubebuilder:validation:MaxProperties=2048
 	Services map[string]string `json:"services,omitempty"`
-	// promoted maps the name of each Service that the operator has routed to the name of its
-	// Release. A new Service with such a name selects nothing until the operator routes it.
+	// promoted maps each reserved name of a Service to its Release: the active revision lists that
+	// name, or the operator has routed it. A new Service with such a name selects nothing until the
+	// operator routes it.
 	// +optional
 	// +mapType=atomic
 	// +kubebuilder:validation:MaxProperties=2048
 	Promoted map[string]string `json:"promoted,omitempty"`
+
+	// returned maps the name of each Service that only a rollback target lists to the name of its
+	// Release. Users can change such a Service, as long as a rollback can take it back.
+	// +optional
+	// +mapType=atomic
+	// +kubebuilder:validation:MaxProperties=2048
+	Returned map[string]string `json:"returned,omitempty"`
 	// left maps the name of each deleted Release whose application still serves to its last
 	// active revision. The application stays protected until its last Service is deleted, and
 	// a new Release with this name continues with that revision.
@@ -148,6 +156,11 @@ type LeftRevision struct {
 	// +kubebuilder:pruning:PreserveUnknownFields
 	// +kubebuilder:validation:Type=object
 	Memory *LeftMemory `json:"memory,omitempty"`
+}
+
+// Reserves is ActiveStatus.Reserves for the revision that a deleted Release has left.
+func (l *LeftRevision) Reserves(service string) bool {
+	return l.PortHashes[service] != "" || (l.Memory != nil && l.Memory.Active.Lists(service))
 }
 
 // LeftMemory is the part of the status that a Release needs when it returns, to finish its observation and to roll back.

@@ -13,15 +13,21 @@ import (
 // RollbackTarget returns the digest of the revision that a rollback restores, which is the one before the
 // active revision. It is empty if there is none.
 func (s *ReleaseStatus) RollbackTarget() string {
-	switch {
-	case s.Active == nil:
-		return ""
-	case s.Previous != nil:
-		return s.Previous.Digest
-	case s.Active.Retired != nil:
-		return s.Active.Retired.Digest
+	if target := s.RollbackRevision(); target != nil {
+		return target.Digest
 	}
 	return ""
+}
+
+// RollbackRevision returns the revision with the digest RollbackTarget, or nil.
+func (s *ReleaseStatus) RollbackRevision() *RevisionStatus {
+	switch {
+	case s.Active == nil:
+		return nil
+	case s.Previous != nil:
+		return &s.Previous.RevisionStatus
+	}
+	return s.Active.Retired
 }
 
 // RedeployableRevision returns the revision that the operator would deploy again for a rollback, or nil. previous can be nil.

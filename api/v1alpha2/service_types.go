@@ -108,6 +108,29 @@ func HasService[S interface{ hasName(string) bool }](services []S, name string) 
 	return slices.ContainsFunc(services, func(s S) bool { return s.hasName(name) })
 }
 
+// ServiceNames returns the names of some Services, in the same order.
+func ServiceNames(refs []ServiceRef) (names []string) {
+	for _, ref := range refs {
+		names = append(names, ref.Name)
+	}
+	return names
+}
+
+// Lists reports whether people have approved the name of a Service with the active revision, whether or not that Service exists,
+// has a workload, or is routed. It is false without an active revision.
+func (a *ActiveStatus) Lists(service string) bool {
+	return a != nil && slices.Contains(a.ListedServices, service)
+}
+
+// Reserves reports whether a Service may lead only to promoted Pods: the active revision lists it, or the operator has routed it since.
+func (a *ActiveStatus) Reserves(service string) bool {
+	if a == nil {
+		return false
+	}
+	wasRouted := a.PortHashes[service] != "" && !slices.Contains(a.RemovedServices, service)
+	return wasRouted || a.Lists(service)
+}
+
 // Routes reports whether the active revision has a Service. Without an active revision,
 // it has none.
 func (a *ActiveStatus) Routes(service string) bool {
@@ -126,7 +149,7 @@ func (a *ActiveStatus) PromotedPorts() map[string]string {
 }
 
 // RoutedServices returns the Services of the spec, followed by others that the active
-// revision or a switch in progress routes.
+// revision or a switch in progress lists or routes.
 func (r *Release) RoutedServices() []ServiceRef {
 	refs := slices.Clone(r.Spec.Services)
 	add := func(more []RoutedService) {
@@ -142,6 +165,11 @@ func (r *Release) RoutedServices() []ServiceRef {
 	}
 	if sw := r.Status.Switch; sw.InFlight() {
 		add(sw.To.Services)
+	}
+	if a := r.Status.Active; a != nil {
+		for _, name := range a.ListedServices {
+			add([]RoutedService{{ServiceRef: ServiceRef{Name: name}}})
+		}
 	}
 	return refs
 }

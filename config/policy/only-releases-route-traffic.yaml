@@ -10,6 +10,7 @@
 #
 # Only Services of a Release can select its Pods by the labels countersign.dev/*. Another Service
 # could send traffic to an unapproved revision. The Service of a deleted Release keeps its selector.
+# No Pod of a Release has the color none, so any Service may select that.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -30,6 +31,7 @@ spec:
       (object != null && has(object.metadata.labels) && 'countersign.dev/release' in object.metadata.labels) ||
       (oldObject != null && has(oldObject.metadata.labels) && 'countersign.dev/release' in oldObject.metadata.labels) ||
       object != null && object.spec.?selector.orValue({}).exists(k, k.startsWith('countersign.dev/')) &&
+      object.spec.selector[?'countersign.dev/color'].orValue('') != 'none' &&
       (oldObject == null || object.spec.?selector.orValue({}) != oldObject.spec.?selector.orValue({}))
   # The webhook reviews the objects of a backup.
   - name: no-restore
@@ -121,8 +123,8 @@ spec:
       oldObject.spec.?ports.orValue([]).all(p, !has(p.nodePort) ||
       object.spec.?ports.orValue([]).exists(q, q.port == p.port && q.?nodePort == p.?nodePort))
     messageExpression: >-
-      'You cannot change or remove a node port of Service ' + variables.name + ', because it receives the traffic of Release ' +
-      variables.release + ': add another Service to spec.services, and remove this one'
+      'You cannot change or remove a node port of Service ' + variables.name + ' now, because only the webhook can hold that back ' +
+      'until the next promotion of Release ' + variables.release + ': try again when the webhook of Countersign runs'
   - expression: >-
       request.operation != 'UPDATE' || object.spec.?externalName.orValue('') in ['', string(oldObject.spec.?externalName.orValue(''))] &&
       (object.spec.?type.orValue('') != 'ExternalName' || oldObject.spec.?type.orValue('') == 'ExternalName') || variables.isOperator
@@ -132,7 +134,7 @@ spec:
   - expression: >-
       request.operation != 'UPDATE' || variables.isOperator || (variables.newEpoch == variables.oldEpoch &&
       (request.?subResource.orValue('') == '' ||
-      object.metadata.?annotations[?'countersign.dev/ports'] == oldObject.metadata.?annotations[?'countersign.dev/ports']) &&
+      ['countersign.dev/ports', 'countersign.dev/node-ports'].all(k, object.metadata.?annotations[?k] == oldObject.metadata.?annotations[?k])) &&
       (variables.newLabels == variables.oldLabels || variables.newLabels.size() > 256 ||
       variables.newLabels.filter(k, k.startsWith('countersign.dev/') || k.startsWith('service.kubernetes.io/')).all(k,
       variables.oldLabels[?k] == variables.newLabels[?k]) &&
@@ -147,13 +149,13 @@ spec:
     messageExpression: >-
       'You cannot change the owners of Service ' + variables.name + ', because Release ' + variables.release + ' uses ' +
       'it: keep metadata.ownerReferences'
-  # The keys of the manifest need no epoch. A Service that selects no color can be orphaned with them alone.
+  # The keys of the manifest need no epoch. A Service can be orphaned with them alone.
   - expression: >-
       !variables.wasOwned || !variables.selectorChanged || variables.isPreview ||
       variables.epochGrows ||
       (variables.unrouted && variables.oldEpoch == '0' && variables.newEpoch == '0') ||
       (variables.route[0] == variables.route[1] && variables.route[0][0] != '') ||
-      (!variables.staysOwned && variables.route[0][0] == '' && variables.route[1][1] in ['', 'none'] && variables.route[1][2] == '')
+      (!variables.staysOwned && variables.route[0][0] == '')
     messageExpression: >-
       'The selector of Service ' + variables.name + ' cannot change unless its epoch ' + variables.oldEpoch +
       ' increases, because another replica of the operator may have switched it: read Release ' + variables.release +
@@ -174,8 +176,10 @@ spec:
     messageExpression: >-
       'The epoch of Service ' + variables.name + ' cannot change from ' + variables.oldEpoch + ' to ' + variables.newEpoch +
       ', because it can only increase: read Release ' + variables.release + ' again'
+  # A rollback takes a Service from another Release that has not promoted it.
   - expression: >-
-      !variables.staysOwned || (variables.newLabels['countersign.dev/release'] == variables.oldLabels['countersign.dev/release'] &&
+      !variables.staysOwned || variables.isOperator && variables.epochGrows && variables.route[0][1] == 'none' ||
+      (variables.newLabels['countersign.dev/release'] == variables.oldLabels['countersign.dev/release'] &&
       variables.newLabels[?'countersign.dev/role'] == variables.oldLabels[?'countersign.dev/role'])
     messageExpression: >-
       'Service ' + variables.name + ' cannot move to another Release or role while Release ' + variables.release +

@@ -10,14 +10,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/countersign/countersign/api/v1alpha2"
-	"github.com/countersign/countersign/controllers/release/caches"
-	"github.com/countersign/countersign/controllers/release/checks"
-	"github.com/countersign/countersign/controllers/release/observe"
-	"github.com/countersign/countersign/internal/approval"
-	"github.com/countersign/countersign/internal/server/access"
-	"github.com/countersign/countersign/internal/workload/application"
-	"github.com/countersign/countersign/internal/workload/helmrelease"
 	"github.com/go-logr/logr"
 	appsv1 "k8s.io/api/apps/v1"
 	batchv1 "k8s.io/api/batch/v1"
@@ -37,6 +29,15 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/predicate"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 	"sigs.k8s.io/controller-runtime/pkg/source"
+
+	"github.com/countersign/countersign/api/v1alpha2"
+	"github.com/countersign/countersign/controllers/release/caches"
+	"github.com/countersign/countersign/controllers/release/checks"
+	"github.com/countersign/countersign/controllers/release/observe"
+	"github.com/countersign/countersign/internal/approval"
+	"github.com/countersign/countersign/internal/server/access"
+	"github.com/countersign/countersign/internal/workload/application"
+	"github.com/countersign/countersign/internal/workload/helmrelease"
 )
 
 // Indexes find Releases by the Services in their spec, and by the ConfigMaps and Secrets in
@@ -340,6 +341,9 @@ func addListed(queue requestQueue, before, after *v1alpha2.ReleaseIndex) {
 	}
 	for service, release := range after.Services {
 		add(before.Services[service] != release, release)
+	}
+	for service, release := range after.Promoted { // a promotion, or a rollback that takes a Service back, can wait for this
+		add(before.Promoted[service] != release, release)
 	}
 }
 

@@ -82,9 +82,6 @@ func keepDeletedReleases(ctx context.Context, c client.Reader, stored, next *v1a
 		}
 		next.Left[release] = revision
 		next.Services[name] = release
-		for promoted := range revision.PortHashes {
-			next.Promoted[promoted] = release
-		}
 	}
 	return nil
 }

@@ -12,9 +12,8 @@
 //	  shop: shop
 //	  shop-preview: shop
 //
-// A user could delete a Service, and create it again with a selector for unapproved Pods. So the ReleaseIndex
-// also lists the Services of promoted Releases. When a user creates such a Service, the webhook removes its
-// selector, and the operator routes it to the active color.
+// A user could create a listed Service that is missing, with a selector for unapproved Pods. So the ReleaseIndex
+// also reserves the names that promoted revisions list. See reservations.go.
 //
 // A pipeline may delete Releases, so deleting a Release does not end this protection. The ReleaseIndex keeps the
 // Services and the last active revision for as long as one of the Services still selects a color. See
@@ -38,10 +37,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/countersign/countersign/api/v1alpha2"
-	"github.com/countersign/countersign/internal/approval"
-	"github.com/countersign/countersign/internal/server/scope"
-	"github.com/countersign/countersign/internal/workload/unmanaged"
 	corev1 "k8s.io/api/core/v1"
 	networkingv1 "k8s.io/api/networking/v1"
 	"k8s.io/apimachinery/pkg/api/equality"
@@ -56,6 +51,11 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/handler"
 	"sigs.k8s.io/controller-runtime/pkg/predicate"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
+
+	"github.com/countersign/countersign/api/v1alpha2"
+	"github.com/countersign/countersign/internal/approval"
+	"github.com/countersign/countersign/internal/server/scope"
+	"github.com/countersign/countersign/internal/workload/unmanaged"
 )
 
 // batchDelay is how long the controller waits for further changes before it writes the index.
@@ -123,14 +123,14 @@ func requestFor(namespace string) reconcile.Request {
 	return reconcile.Request{NamespacedName: client.ObjectKey{Namespace: namespace, Name: v1alpha2.IndexName}}
 }
 
-// servicesChanged reports whether a Release is terminating, has its first status, or has other Services or promoted ports than before.
+// servicesChanged reports whether a Release is terminating, has its first status, or has other Services or reservations than before.
 // Most updates change only other parts of the status.
 func servicesChanged(e event.UpdateEvent) bool {
 	before := e.ObjectOld.(*v1alpha2.Release)
 	after := e.ObjectNew.(*v1alpha2.Release)
 	return after.DeletionTimestamp != nil || before.HasOwnStatus() != after.HasOwnStatus() ||
 		!equality.Semantic.DeepEqual(before.RoutedServices(), after.RoutedServices()) ||
-		!maps.Equal(before.Status.Active.PromotedPorts(), after.Status.Active.PromotedPorts())
+		!maps.Equal(claimsOf(&before.Status), claimsOf(&after.Status))
 }
 
 // Reconcile updates one namespace.
@@ -185,16 +185,20 @@ func Write(
 	}
 
 	// List the Releases and their Services.
-	next.Releases, next.Services, next.Promoted = collectNames(releases.Items)
-	keepServicesOfIncompleteStatus(stored, next, releases.Items)
+	next.Releases, next.Services = collectNames(releases.Items)
 	if err := keepDeletedReleases(ctx, c, stored, next, releases.Items); err != nil {
 		return nil, err
 	}
 	next.BreakGlassReviews = keepPendingReviews(stored, releases.Items)
+	next.Promoted, next.Returned = reserveNames(stored, releases.Items, next.Left)
+	keepServicesOfIncompleteStatus(stored, next, releases.Items)
+	maps.Copy(next.Services, next.Returned)
 	maps.Copy(next.Services, next.Promoted)
 	next.Releases = limitEntries(next.Releases, stored.Releases)
 	next.Services = limitEntries(next.Services, stored.Services)
-	next.Promoted = limitEntries(next.Promoted, stored.Promoted)
+	hasNoEntry := func(service, _ string) bool { return next.Services[service] == "" }
+	maps.DeleteFunc(next.Promoted, hasNoEntry)
+	maps.DeleteFunc(next.Returned, hasNoEntry)
 
 	// Copy the settings of the ApprovalPolicies that the admission policies need.
 	var policies v1alpha2.ApprovalPolicyList
@@ -235,20 +239,14 @@ func newIndex(namespace string) *v1alpha2.ReleaseIndex {
 	return index
 }
 
-// collectNames returns the names of the Releases, and two maps from Services to their Releases. If several
-// Releases name the same Service, services has the first Release by name, and promoted has the last.
-func collectNames(releases []v1alpha2.Release) (known map[string]bool, services, promoted map[string]string) {
+// collectNames returns the names of the Releases, and a map from Services to their Releases. If several
+// Releases name the same Service, the map has the first Release by name.
+func collectNames(releases []v1alpha2.Release) (known map[string]bool, services map[string]string) {
 	known = map[string]bool{}
 	services = map[string]string{}
-	promoted = map[string]string{}
 	for i := range releases {
 		release := releases[i].Name
 		known[release] = true
-		for name := range releases[i].Status.Active.PromotedPorts() {
-			if releases[i].DeletionTimestamp == nil { // otherwise keepDeletedReleases decides
-				promoted[name] = max(promoted[name], release)
-			}
-		}
 		for _, s := range releases[i].RoutedServices() {
 			for _, name := range []string{s.Name, s.PreviewServiceName()} {
 				if other, taken := services[name]; !taken || release < other {
@@ -257,7 +255,7 @@ func collectNames(releases []v1alpha2.Release) (known map[string]bool, services,
 			}
 		}
 	}
-	return known, services, promoted
+	return known, services
 }
 
 // keepServicesOfIncompleteStatus keeps protecting the Services that a damaged status no longer names.
@@ -268,16 +266,16 @@ func keepServicesOfIncompleteStatus(stored, next *v1alpha2.ReleaseIndex, release
 	for i := range releases {
 		incomplete[releases[i].Name] = releases[i].Status.IsIncomplete()
 	}
-	for name, release := range stored.Services {
-		if incomplete[release] {
-			next.Services[name] = release
+	keep := func(from, to map[string]string) {
+		for name, release := range from {
+			if incomplete[release] {
+				to[name] = release
+			}
 		}
 	}
-	for name, release := range stored.Promoted {
-		if incomplete[release] {
-			next.Promoted[name] = release
-		}
-	}
+	keep(stored.Services, next.Services)
+	keep(stored.Promoted, next.Promoted)
+	keep(stored.Returned, next.Returned)
 }
 
 // limitEntries reduces wanted to the size of an index. Entries that are already in the index stay. Otherwise a

@@ -18,6 +18,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
+	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/util/sets"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/webhook/admission"
 
@@ -65,8 +67,12 @@ func (w ServiceWebhook) Handle(ctx context.Context, req admission.Request) admis
 	err = w.signRoute(ctx, req, &stored, admitted)
 
 	response := admission.Patched("", append(patchService(&sent, admitted.Service), rebaseManifest(req, &stored, &sent)...)...)
-	if admitted.OldPortsHash != admitted.NewPortsHash && servicespec.WaitingPorts(admitted.Service) != nil {
+	changes := func(key string) bool { return admitted.Annotations[key] != stored.Annotations[key] }
+	if changes(v1alpha2.PortsAnnotation) && servicespec.WaitingPorts(admitted.Service) != nil {
 		response = response.WithWarnings(w.describeWaitingPorts(ctx, admitted.Service, release))
+	}
+	if changes(v1alpha2.NodePortsAnnotation) {
+		response = response.WithWarnings(describeWaitingNodePorts(admitted.Service, release))
 	}
 	if fields := servicespec.FieldsThatChangeAtOnce(&stored, admitted.Service); len(fields) > 0 {
 		response = response.WithWarnings(fmt.Sprintf("Service %s gets its new %s immediately, "+
@@ -74,6 +80,14 @@ func (w ServiceWebhook) Handle(ctx context.Context, req admission.Request) admis
 			req.Name, wording.Few(fields, 3), release))
 	}
 	return allowConfig(ctx, req, response, err)
+}
+
+func describeWaitingNodePorts(svc *corev1.Service, release string) string {
+	if servicespec.WaitingNodePorts(svc) == nil {
+		return fmt.Sprintf("Service %s no longer waits for another type or node port, and has the type %s", svc.Name, svc.Spec.Type)
+	}
+	return fmt.Sprintf("Service %s keeps its type %s and its node ports until the next promotion of Release %s, "+
+		"because another Service could take a free node port", svc.Name, svc.Spec.Type, release)
 }
 
 // describeWaitingPorts also names the routes that break if the same apply gives them a port that the Service lacks until then.
@@ -120,7 +134,9 @@ func (w ServiceWebhook) handleUnownedService(ctx context.Context, req admission.
 
 	var warnings []string
 	var indexErr error
-	if len(stored.Spec.Selector) == 0 { // never take the Pods from a Service that selects another workload
+	// Never take the Pods from a Service that selects another workload.
+	isNew := len(req.OldObject.Raw) == 0
+	if isNew || servicespec.SelectsNothing(stored.Spec.Selector) || (len(stored.Spec.Selector) == 0 && len(sent.Spec.Selector) > 0) {
 		warnings, indexErr = w.withholdSelector(ctx, req.Namespace, admitted.Service)
 	}
 	warnings = append(warnings, warnOfUnlistedService(ctx, w.Live, req.Namespace, admitted.Service)...)
@@ -128,7 +144,7 @@ func (w ServiceWebhook) handleUnownedService(ctx context.Context, req admission.
 	return allowConfig(ctx, req, response, errors.Join(signErr, indexErr))
 }
 
-// patchService returns the operations that change the labels, annotations, selector and ports of a Service from have to want.
+// patchService returns the operations that change the labels, annotations and spec of a Service from have to want.
 func patchService(have, want *corev1.Service) (operations []jsonpatch.Operation) {
 	if !maps.Equal(want.Labels, have.Labels) {
 		operations = append(operations, jsonpatch.NewOperation("add", "/metadata/labels", want.Labels))
@@ -136,25 +152,26 @@ func patchService(have, want *corev1.Service) (operations []jsonpatch.Operation)
 	if !maps.Equal(want.Annotations, have.Annotations) {
 		operations = append(operations, jsonpatch.NewOperation("add", "/metadata/annotations", want.Annotations))
 	}
-	switch {
-	case maps.Equal(want.Spec.Selector, have.Spec.Selector):
-	case want.Spec.Selector == nil:
-		operations = append(operations, jsonpatch.NewOperation("remove", "/spec/selector", nil))
-	default:
-		operations = append(operations, jsonpatch.NewOperation("add", "/spec/selector", want.Spec.Selector))
-	}
-	if !reflect.DeepEqual(want.Spec.Ports, have.Spec.Ports) {
-		operations = append(operations, jsonpatch.NewOperation("add", "/spec/ports", want.Spec.Ports))
+	// Only changed fields get an operation, so that the fields of a newer Kubernetes version stay.
+	haveSpec, _ := runtime.DefaultUnstructuredConverter.ToUnstructured(&have.Spec) // a spec always has an encoding
+	wantSpec, _ := runtime.DefaultUnstructuredConverter.ToUnstructured(&want.Spec)
+	for _, field := range sets.List(sets.KeySet(haveSpec).Union(sets.KeySet(wantSpec))) {
+		switch {
+		case reflect.DeepEqual(haveSpec[field], wantSpec[field]):
+		case wantSpec[field] == nil:
+			operations = append(operations, jsonpatch.NewOperation("remove", "/spec/"+field, nil))
+		default:
+			operations = append(operations, jsonpatch.NewOperation("add", "/spec/"+field, wantSpec[field]))
+		}
 	}
 	return operations
 }
 
-// A user can delete a promoted Service, and recreate it with a selector that could match any Pod. So withholdSelector
-// moves that selector into an annotation. The operator then routes the Service to the active revision.
-//
-//guard:i1
+// A user can create a Service with a reserved name, and with a selector that could match any Pod. So withholdSelector moves that
+// selector into an annotation, and makes the Service select nothing until the operator routes it. Without any selector, Kubernetes
+// would keep the EndpointSlices of an earlier Service with this name, whose addresses other Pods can get.
 func (w ServiceWebhook) withholdSelector(ctx context.Context, namespace string, svc *corev1.Service) (warnings []string, err error) {
-	if len(svc.Spec.Selector) == 0 || svc.Labels[v1alpha2.ReleaseLabel] != "" { // only a backup may have the label
+	if svc.Labels[v1alpha2.ReleaseLabel] != "" { // only a backup may have the label
 		return nil, nil
 	}
 	var indexes v1alpha2.ReleaseIndexList
@@ -162,14 +179,18 @@ func (w ServiceWebhook) withholdSelector(ctx context.Context, namespace string, 
 		return nil, err
 	}
 	release := indexes.Items[0].Promoted[svc.Name]
+	ownSelector, _ := servicespec.Split(svc.Spec.Selector)
 	if release == "" {
+		if servicespec.SelectsNothing(svc.Spec.Selector) && ownSelector != nil { // kubectl apply has merged both selectors
+			svc.Spec.Selector = ownSelector
+		}
 		return nil, nil
 	}
-
-	ownSelector, _ := servicespec.Split(svc.Spec.Selector)
-	svc.Annotations[v1alpha2.SelectorAnnotation] = servicespec.EncodeSelector(ownSelector)
-	svc.Spec.Selector = nil
-	return []string{"Service " + svc.Name + " selects no Pods until Release " + release + " routes it to its active revision"}, nil
+	if ownSelector != nil {
+		svc.Annotations[v1alpha2.SelectorAnnotation] = servicespec.EncodeSelector(ownSelector)
+	}
+	svc.Spec.Selector = v1alpha2.Slot{}.Labels(release)
+	return []string{"Service " + svc.Name + " selects no Pods until Release " + release + " routes it to approved ones"}, nil
 }
 
 // signRoute gives a Service the receipt that says who changed its ports or its selector. If it cannot sign a change, it removes the earlier
@@ -181,10 +202,6 @@ func (w ServiceWebhook) signRoute(ctx context.Context, req admission.Request, st
 	var err error
 	oldPortsHash := admitted.OldPortsHash
 	change := configcopy.Change{Hash: admitted.NewPortsHash}
-	if change.Hash == "" { // The ports stay the same.
-		oldPortsHash = servicespec.ManifestHash(stored)
-		change.Hash = oldPortsHash
-	}
 	if selector := servicespec.SelectorHash(admitted.Service); selector != servicespec.SelectorHash(stored) {
 		change.Selector = selector
 		change.PreviousSelector = servicespec.SelectorHash(stored)

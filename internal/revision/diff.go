@@ -93,6 +93,21 @@ func Diff(before, after *Revision, data ConfigMaps) (all []Section) {
 		}
 		oldFields[id]["protected"] = true
 	}
+	// The earlier revision does not know the type and the node ports, which can also change without a promotion.
+	for _, change := range after.NodePortChanges {
+		id := sectionID{SectionService, change.Service}
+		if newFields[id] == nil {
+			newIDs = append(newIDs, id)
+			newFields[id] = map[string]any{"nodePorts": "changed"}
+		}
+		maps.Copy(newFields[id], fieldsExcept(change.To))
+		if len(change.Annotations) > 0 {
+			newFields[id]["removedAnnotations"] = change.Annotations
+		}
+		if oldFields[id] != nil {
+			maps.Copy(oldFields[id], fieldsExcept(change.From))
+		}
+	}
 	removedIDs := slices.DeleteFunc(oldIDs, func(id sectionID) bool { return newFields[id] != nil })
 
 	isReplaced := map[sectionID]bool{}
@@ -308,7 +323,7 @@ func (r *Revision) configFields(c v1alpha2.ConfigSnapshot, data ConfigMaps) map[
 func (r *Revision) remainingFields() map[string]any {
 	fields := fieldsExcept(r,
 		"kind", "cluster", "namespace", "name", "uid", "number", "specHash", "sources",
-		"adopted", "workloads", "images", "services", "removedServices", "config", "secretKeys", "hooks")
+		"adopted", "workloads", "images", "services", "removedServices", "nodePortChanges", "config", "secretKeys", "hooks")
 	fields = inlineField(fields, "spec")
 	fields["checks"] = nil
 

@@ -54,6 +54,8 @@ type Revision struct {
 	Services []Service `json:"services"`
 	// RemovedServices names the Services that the promotion stops protecting, sorted. They include Services that a rollback has left.
 	RemovedServices []string `json:"removedServices,omitempty"`
+	// NodePortChanges are carried out after the promotion, in the order of the Services.
+	NodePortChanges []v1alpha2.NodePortChange `json:"nodePortChanges,omitempty"`
 	// Hooks has the content of the hook Jobs that spec.prePromotionJobs references, by the name in their jobRef.
 	Hooks map[string]v1alpha2.JobSpec `json:"hooks,omitempty"`
 	// Config are the ConfigMaps and Secrets that the operator snapshots.
@@ -178,6 +180,9 @@ func (r *Revision) Hash() string {
 		if v1alpha2.HasService(r.Spec.Services, s.Name) { // a restored revision also has the removed Services
 			fmt.Fprintf(hash, " %q:%q->%q", s.Name, s.PortsHash, s.Workload)
 		}
+	}
+	for _, change := range r.NodePortChanges {
+		fmt.Fprintf(hash, " %s", change.ID())
 	}
 	for _, c := range r.Config {
 		fmt.Fprintf(hash, " %q %q %q %q %t %t", c.Kind, c.Name, c.Copy, c.Hash, c.Absent, c.Rotates)

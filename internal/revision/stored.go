@@ -109,6 +109,8 @@ func (s *Stored) Status() v1alpha2.RevisionStatus {
 		Sources:                 s.Sources,
 		Config:                  s.Config,
 		Images:                  s.Images,
+		ListedServices:          v1alpha2.ServiceNames(spec.Services),
+		NodePortChanges:         s.NodePortChanges,
 		Irreversible:            spec.Irreversible,
 		ObservationSeconds:      spec.ObservationSeconds,
 		OverlapSeconds:          spec.OverlapSeconds,

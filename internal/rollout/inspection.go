@@ -164,6 +164,7 @@ func (i *inspection) inspectServices() {
 			i.findPortFaults(ref, svc)
 		}
 	}
+	i.findServicesThatLeadElsewhere()
 	i.findRouteFaults()
 	i.warnOfLostServices()
 	if len(i.in.OtherServices) > 0 {
@@ -172,6 +173,21 @@ func (i *inspection) inspectServices() {
 	if n := len(i.in.ServicesWithActive(i.active, i.in.SpecServices())); n > world.ServiceLimit {
 		i.out.Block(v1alpha2.ReasonInvalidSpec, "The Release switches %d Services, but %d are allowed", n, world.ServiceLimit).
 			Advise("This includes Services that were removed from spec.services. Delete those that you no longer need")
+	}
+}
+
+// findServicesThatLeadElsewhere keeps people from approving a name that unapproved code already answers. Stage verification reports
+// the same for the active revision.
+func (i *inspection) findServicesThatLeadElsewhere() {
+	if i.specIsActive() {
+		return
+	}
+	for _, name := range i.in.ServicesWithoutWorkload() {
+		svc := i.in.Service(name)
+		if elsewhere := i.in.WhereElseLeads(svc); elsewhere != "" {
+			i.out.WakeBy(i.in.Now.Add(world.PollInterval)) // no watch reports the endpoints of others
+			i.out.Report(effect.Blocker, effect.LeadsElsewhere(i.in.Release.Namespace, svc, elsewhere))
+		}
 	}
 }
 

@@ -513,6 +513,12 @@ func selects(selector, labels map[string]string) bool {
 func (w *model) read(ref v1alpha2.ServiceRef) world.Service {
 	out := world.Service{Name: ref.Name, InIndex: !w.unlisted, Preview: world.Preview{Name: ref.PreviewServiceName()}}
 	out.ForeignEndpoints, out.Preview.ForeignEndpoints = w.foreign[ref.Name], w.foreign[ref.PreviewServiceName()]
+	if cand := w.rel.Status.Candidate; w.rel.Status.Active.Reserves(ref.Name) || (cand != nil && slices.Contains(cand.ServicesWithoutWorkload, ref.Name)) {
+		out.ReservedFor = "shop"
+	}
+	if svc := w.services[ref.Name]; svc != nil && svc.owner != "" && svc.owner != "shop" {
+		out.ReservedFor = svc.owner // that Release has promoted it
+	}
 	if svc := w.services[ref.Name]; svc != nil {
 		out.Exists, out.Owner, out.Unsupported = true, svc.owner, svc.unsupported
 		out.ResourceVersion, out.Selector, out.Epoch = fmt.Sprint(svc.version), svc.selector, svc.epoch

@@ -6,6 +6,7 @@ package summary
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -23,6 +24,10 @@ func BadNews(status *v1alpha2.ReleaseStatus) []string {
 	news := slices.Concat(describeRejections(status.Votes), describeRetries(status), describeRepeatedContent(status))
 	if len(status.InjectedConfig) > 0 {
 		news = append(news, DescribeInjectedConfig(status.InjectedConfig...))
+	}
+	taken := status.Candidate.TakenServices
+	for _, service := range slices.Sorted(maps.Keys(taken)) {
+		news = append(news, "Takes Service "+service+" from Release "+taken[service]+", whose rollback then no longer restores it")
 	}
 	return slices.Compact(news)
 }

@@ -47,6 +47,10 @@ func findWarnings(before, after *revision.Revision) (sentences []string) {
 	for _, name := range after.RemovedServices {
 		w.add(application, removesService, name)
 	}
+	for _, change := range after.NodePortChanges {
+		w.add(application, "Frees a node port of Service %s, which any other Service can then take. A rollback does not undo that",
+			change.Service)
+	}
 	if before != nil {
 		w.compareWorkloads(before, after)
 		w.compareRoutes(before, after)

@@ -5,8 +5,11 @@
 
 # Rule: no user can add their own endpoints to a Service of a Release. Users can still delete such endpoints.
 #
-# People who may delete a promoted Service can create it again, and the new one does not have the label of its Release.
-# Until the operator routes it, it must lead nowhere. The webhook removes the selector of a manifest for that.
+# The ReleaseIndex reserves each name that an active revision lists. A new Service with such a name does not have the label of its
+# Release. Until the operator routes it, it must lead nowhere, and the webhook replaces the selector of its manifest for that.
+#
+# A name that only a rollback target lists belongs to its team. It must merely stay possible to take that Service back. The
+# operator cannot delete endpoints, and cannot add its annotations to a Service that has no space left.
 #
 # The API server loads the policy's parameters for each matching request. Selectors exclude the frequent
 # updates of Kubernetes' own controllers, and only-kubernetes-writes-endpoints protects the labels that they use.
@@ -59,6 +62,18 @@ spec:
       (oldObject == null ? object : oldObject).metadata.?labels[?'kubernetes.io/service-name'].orValue('')
   - name: release
     expression: params.?services[?variables.service].orValue('')
+  - name: isReserved
+    expression: params.?promoted[?variables.service].hasValue()
+  - name: isReturned
+    expression: "!variables.isReserved && params.?returned[?variables.service].hasValue()"
+  - name: because
+    expression: >-
+      variables.isReturned ? 'a rollback of Release ' + variables.release + ' can take it back until the next promotion' :
+      'it belongs to Release ' + variables.release
+  # only-releases-route-traffic judges each write that has the label before or after it.
+  - name: isUnownedService
+    expression: >-
+      variables.isService && ![object, oldObject].exists(o, o != null && o.metadata.?labels[?'countersign.dev/release'].hasValue())
   # The API server deletes the object instead of storing it.
   - name: isDeleted
     expression: >-
@@ -68,17 +83,25 @@ spec:
   - expression: >-
       variables.isService || variables.release == '' || variables.isDeleted || variables.controllers.exists(c, c == request.userInfo.username)
     messageExpression: >-
-      'You cannot add endpoints to Service ' + variables.service + ', because it belongs to Release ' + variables.release +
+      'You cannot add endpoints to Service ' + variables.service + ', because ' + variables.because +
       ': create your own Service for them'
-  # only-releases-route-traffic judges each write that has the label before or after it. The operator does not route a Service with owners.
+  # The operator does not route a Service with owners.
   - expression: >-
-      !variables.isService || !params.?promoted[?variables.service].hasValue() ||
-      [object, oldObject].exists(o, o != null && o.metadata.?labels[?'countersign.dev/release'].hasValue()) ||
-      oldObject != null && dyn(object).spec == dyn(oldObject).spec ||
-      !has(dyn(object).spec.selector) && !has(dyn(object).spec.externalName) && !has(object.metadata.ownerReferences)
+      !variables.isUnownedService || !variables.isReserved || oldObject != null && dyn(object).spec == dyn(oldObject).spec ||
+      dyn(object).spec.?selector[?'countersign.dev/release'].hasValue() &&
+      dyn(object).spec.selector[?'countersign.dev/color'].orValue('') == 'none' &&
+      !has(dyn(object).spec.externalName) && !has(object.metadata.ownerReferences)
     messageExpression: >-
-      'You cannot route Service ' + variables.service + ' yourself, because Release ' + variables.release + ' routes it to ' +
-      'approved Pods: write it without spec.selector, spec.externalName and metadata.ownerReferences'
+      'You cannot route Service ' + variables.service + ' yourself, because Release ' + variables.release + ' lists it, and ' +
+      'routes it to approved Pods: write it without spec.externalName and metadata.ownerReferences, while the webhook of ' +
+      'Countersign runs. To use the name for something else, first release a version without it in spec.services'
+  - expression: >-
+      !variables.isUnownedService || !(variables.isReserved || variables.isReturned) ||
+      bytes('%s'.format([dyn(object)])).size() <= 65536 ||
+      oldObject != null && bytes('%s'.format([dyn(object)])).size() <= bytes('%s'.format([dyn(oldObject)])).size()
+    messageExpression: >-
+      'Service ' + variables.service + ' cannot be larger than 64 KiB, because ' + variables.because +
+      ': remove labels, annotations or field managers'
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding

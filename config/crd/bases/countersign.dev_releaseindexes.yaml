@@ -210,8 +210,9 @@ spec:
             additionalProperties:
               type: string
             description: |-
-              promoted maps the name of each Service that the operator has routed to the name of its
-              Release. A new Service with such a name selects nothing until the operator routes it.
+              promoted maps each reserved name of a Service to its Release: the active revision lists that
+              name, or the operator has routed it. A new Service with such a name selects nothing until the
+              operator routes it.
             maxProperties: 2048
             type: object
             x-kubernetes-map-type: atomic
@@ -231,6 +232,15 @@ spec:
             maxItems: 2048
             type: array
             x-kubernetes-list-type: atomic
+          returned:
+            additionalProperties:
+              type: string
+            description: |-
+              returned maps the name of each Service that only a rollback target lists to the name of its
+              Release. Users can change such a Service, as long as a rollback can take it back.
+            maxProperties: 2048
+            type: object
+            x-kubernetes-map-type: atomic
           serviceNetworks:
             description: |-
               serviceNetworks lists the address ranges of cluster IPs, from the ServiceCIDRs of the

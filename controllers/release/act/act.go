@@ -105,7 +105,7 @@ func isIndependent(action effect.Action) bool {
 		return action.Kind == effect.Pod || action.Kind == effect.ServiceAccount || action.Kind == effect.PersistentVolumeClaim
 	case effect.AlignSelector, effect.DisownFields, effect.StoreRevision, effect.RestoreOriginal, effect.Scale, effect.Restart,
 		effect.RotateSecret, effect.ApplyInPlace, effect.ShowPods, effect.RunOnce, effect.NarrowBudget, effect.InheritMetadata,
-		effect.EndDeferral, effect.TerminatePod, effect.UnroutePod, effect.TakeBackService, effect.SetPodRole:
+		effect.EndDeferral, effect.TerminatePod, effect.UnroutePod, effect.TakeBackService, effect.ChangeNodePorts, effect.SetPodRole:
 		return true
 	}
 	return false
@@ -198,6 +198,8 @@ func (a *Actor) doAction(ctx context.Context, rel *v1alpha2.Release, action effe
 		return a.setPodRole(ctx, rel, action)
 	case effect.TakeBackService:
 		return a.takeBackService(ctx, rel, action)
+	case effect.ChangeNodePorts:
+		return a.changeNodePorts(ctx, rel, action)
 	case effect.Delete:
 		return a.deleteObject(ctx, rel, action)
 	}

@@ -4,7 +4,6 @@
 package act
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -58,7 +57,7 @@ func ownershipChange(release string, n int64, seen world.Seen) serviceChange {
 		maps.Copy(c.annotations, withoutManifestAnnotations())
 		if own, _ := servicespec.Split(seen.Selector); own != nil {
 			c.annotations[v1alpha2.SelectorAnnotation] = servicespec.EncodeSelector(own)
-		} else if len(seen.Selector) == 0 { // the webhook may have moved it there
+		} else if len(seen.Selector) == 0 || servicespec.SelectsNothing(seen.Selector) { // the webhook may have moved it there
 			delete(c.annotations, v1alpha2.SelectorAnnotation)
 		}
 	}
@@ -67,7 +66,7 @@ func ownershipChange(release string, n int64, seen world.Seen) serviceChange {
 
 // withoutManifestAnnotations removes the annotations that describe the manifest of a Service.
 func withoutManifestAnnotations() map[string]string {
-	return map[string]string{v1alpha2.SelectorAnnotation: "", v1alpha2.PortsAnnotation: ""}
+	return map[string]string{v1alpha2.SelectorAnnotation: "", v1alpha2.PortsAnnotation: "", v1alpha2.NodePortsAnnotation: ""}
 }
 
 // patchService patches a Service if it is still as the operator last read it.
@@ -185,8 +184,8 @@ func (a *Actor) takeOwnership(ctx context.Context, rel *v1alpha2.Release, c effe
 	return a.patchService(ctx, rel.Namespace, c.Seen, to)
 }
 
-// takeBackService undoes whatever keeps the operator from routing a Service, and makes it select nothing. The resourceVersion comes from a
-// live read, so that frequent writes of its present user cannot keep it outdated.
+// takeBackService undoes whatever keeps the operator from routing a Service, and makes it select nothing. It tests no resourceVersion,
+// which frequent writes of the present user would keep outdated.
 //
 //guard:i1
 func (a *Actor) takeBackService(ctx context.Context, rel *v1alpha2.Release, t effect.TakeBackService) error {
@@ -194,8 +193,7 @@ func (a *Actor) takeBackService(ctx context.Context, rel *v1alpha2.Release, t ef
 	if err := a.Live.Get(ctx, client.ObjectKeyFromObject(svc), svc); err != nil {
 		return fmt.Errorf("get Service %s/%s: %w", rel.Namespace, t.Service, err)
 	}
-	owner := cmp.Or(svc.Labels[v1alpha2.ReleaseLabel], rel.Name)
-	if string(svc.UID) != t.UID || owner != rel.Name || !maps.Equal(svc.Spec.Selector, t.Selector) {
+	if string(svc.UID) != t.UID || svc.Labels[v1alpha2.ReleaseLabel] != t.From || !maps.Equal(svc.Spec.Selector, t.Selector) {
 		return ChangedError("Service " + t.Service)
 	}
 
@@ -207,13 +205,33 @@ func (a *Actor) takeBackService(ctx context.Context, rel *v1alpha2.Release, t ef
 			change.labels[key] = ""
 		}
 	}
-	t.ResourceVersion = svc.ResourceVersion
 	patch := change.asMergePatch(t.Seen)
-	patch["metadata"].(map[string]any)["ownerReferences"] = nil
+	metadata := patch["metadata"].(map[string]any)
+	delete(metadata, "resourceVersion")
+	metadata["uid"] = t.UID
+	metadata["ownerReferences"] = nil
+	spec := patch["spec"].(map[string]any)
+	spec["externalName"] = nil // The API server rejects this if the type has become ExternalName since the read.
 	if svc.Spec.Type == corev1.ServiceTypeExternalName {
-		maps.Copy(patch["spec"].(map[string]any), map[string]any{"type": corev1.ServiceTypeClusterIP, "externalName": nil})
+		spec["type"] = corev1.ServiceTypeClusterIP
+		if len(svc.Spec.Ports)+len(t.Ports) == 0 {
+			spec["clusterIP"] = corev1.ClusterIPNone // only a headless Service may lack ports
+		}
 	}
 	return a.writeService(ctx, svc, patch, true)
+}
+
+// changeNodePorts leaves it to the API server to drop the other fields of the old type, which it does if they are unchanged:
+// https://kubernetes.io/docs/reference/kubernetes-api/service-resources/service-v1/#ServiceSpec
+func (a *Actor) changeNodePorts(ctx context.Context, rel *v1alpha2.Release, c effect.ChangeNodePorts) error {
+	p := Patch{}.Test(c.ResourceVersion, "metadata", "resourceVersion").Set(c.Ports, "spec", "ports")
+	for _, key := range append([]string{v1alpha2.NodePortsAnnotation}, c.Annotations...) {
+		p = p.Drop("metadata", "annotations", key)
+	}
+	if c.To.Type != "" {
+		p = p.Set(c.To.Type, "spec", "type").Drop("spec", "loadBalancerSourceRanges").Drop("spec", "loadBalancerIP")
+	}
+	return a.writeService(ctx, blankService(rel.Namespace, c.Service), p, false)
 }
 
 // disownFields needs a request of its own, because the API server adds the entry to each request that changes a field.
@@ -315,7 +333,9 @@ func (a *Actor) markService(ctx context.Context, rel *v1alpha2.Release, m effect
 func (a *Actor) orphanService(ctx context.Context, rel *v1alpha2.Release, s effect.OrphanService) error {
 	to := serviceChange{
 		labels:      map[string]string{v1alpha2.ReleaseLabel: "", v1alpha2.RoleLabel: "", v1alpha2.DeletableLabel: ""},
-		annotations: withoutManifestAnnotations(), selector: s.Restore,
+		annotations: withoutManifestAnnotations(),
+		selector:    s.Restore,
+		ports:       s.Ports,
 	}
 	to.annotations[v1alpha2.EpochAnnotation] = ""
 	maps.Copy(to.annotations, s.Annotations)

@@ -118,11 +118,18 @@ func trimRelease(r *v1alpha2.Release) {
 	}
 	if a := r.Status.Active; a != nil {
 		outline.Status.Active = &v1alpha2.ActiveStatus{RevisionStatus: v1alpha2.RevisionStatus{
-			Digest:       a.Digest,
-			Color:        a.Color,
-			TemplateHash: a.TemplateHash,
-			PortHashes:   a.PromotedPorts(),
+			Digest:         a.Digest,
+			Color:          a.Color,
+			TemplateHash:   a.TemplateHash,
+			PortHashes:     a.PromotedPorts(),
+			ListedServices: a.ListedServices,
 		}}
+	}
+	if target := r.Status.RollbackRevision(); target != nil && !slices.Equal(target.ListedServices, r.Status.Active.ListedServices) {
+		outline.Status.Active.Retired = &v1alpha2.RevisionStatus{ListedServices: target.ListedServices}
+	}
+	if c := r.Status.Candidate; c != nil && len(c.ServicesWithoutWorkload) > 0 {
+		outline.Status.Candidate = &v1alpha2.CandidateStatus{ServicesWithoutWorkload: c.ServicesWithoutWorkload}
 	}
 	outline.Status.UID = r.Status.UID
 	outline.Status.Phase = r.Status.Phase
@@ -184,6 +191,7 @@ func trimService(s *corev1.Service) {
 		v1alpha2.EpochAnnotation,
 		v1alpha2.SelectorAnnotation,
 		v1alpha2.PortsAnnotation,
+		v1alpha2.NodePortsAnnotation,
 		v1alpha2.ConfigAuthorsAnnotation,
 	)
 	if HasDirectLoadBalancer(s) {

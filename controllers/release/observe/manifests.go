@@ -26,6 +26,7 @@ func (o *Observer) readManifest(w *world.World, svc *corev1.Service) world.Manif
 		Selector:      servicespec.Selector(svc),
 		SelectorHash:  servicespec.SelectorHash(svc),
 		Ports:         servicespec.WaitingPorts(svc),
+		NodePorts:     servicespec.WaitingNodePorts(svc),
 		OperatorEntry: servicespec.OperatorEntry(svc),
 	}
 	manifest.WantedPortsHash, manifest.ServedPortsHash = servicespec.RevisionHashes(svc)

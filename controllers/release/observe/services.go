@@ -34,9 +34,11 @@ func (o *Observer) readServices(ctx context.Context, w *world.World) error {
 		if err != nil {
 			return err
 		}
+		svc.ReservedFor = o.index.Promoted[ref.Name]
+		svc.ReturnedBy = o.index.Returned[ref.Name]
 		// If a user has created the Service of another Release again, it has no label yet, and waits for that Release.
-		if promotedBy := o.index.Promoted[ref.Name]; svc.Exists && promotedBy != release {
-			svc.Owner = cmp.Or(svc.Owner, promotedBy)
+		if svc.ReservedFor != release {
+			svc.Owner = cmp.Or(svc.Owner, svc.ReservedFor)
 		}
 		svc.InIndex = o.index.ProtectsService(release, ref)
 		if previewOwner := o.index.Services[svc.Preview.Name]; previewOwner != "" && previewOwner != release {
@@ -181,8 +183,8 @@ func fillService(svc *world.Service, object *corev1.Service, rel *v1alpha2.Relea
 
 // readPreview reads a preview Service into preview, which already has its name.
 func (o *Observer) readPreview(ctx context.Context, w *world.World, preview *world.Preview) error {
-	// A promotion has routed a Service with this name. Even if a user has deleted that Service, its users would reach the candidate.
-	preview.Foreign = o.index.Promoted[preview.Name] != ""
+	// A promoted revision lists this name. Even if that Service does not exist, its users would reach the candidate.
+	preview.Foreign = o.index.Promoted[preview.Name] != "" || o.index.Returned[preview.Name] != ""
 	if preview.Foreign {
 		return nil
 	}

@@ -122,8 +122,23 @@ rules:
   - id: sec/263
     attacker: developer
     attack: frees the node port of a Release's Service, and gives it to another Service
-    outcome: the Service keeps its node ports
-    defense: policy only-releases-route-traffic
+    outcome: the Service keeps its node ports until people have approved that change
+    defense: webhook; policy only-releases-route-traffic
+  - id: sec/1001
+    attacker: developer
+    attack: creates the listed Service of an absent optional workload, with a selector for their own Pod
+    outcome: admission reserves each listed name, and a candidate is blocked while one leads elsewhere
+    defense: policy no-foreign-endpoints; webhook; controllers/releaseindex
+  - id: sec/1002
+    attacker: developer
+    attack: makes a removed Service unwritable, or lists it in another Release, and then rolls back to the revision that has it
+    outcome: admission keeps the Service writable, and the rollback takes it back unless that Release has promoted it
+    defense: policy no-foreign-endpoints; internal/rollout/traffic
+  - id: sec/1003
+    attacker: pipeline that may delete the Release
+    attack: deletes a Service without its EndpointSlices, and recreates it without a selector, so that it keeps addresses that other Pods can get
+    outcome: a Service with a reserved name always has a selector, so Kubernetes replaces its EndpointSlices
+    defense: policy no-foreign-endpoints; webhook
   - id: sec/264
     attacker: developer
     attack: creates a Job before the namespace has its label, whose Pods start later and get traffic during an overlap

@@ -89,6 +89,9 @@ func HashChanges(before, after *revision.Revision, settings map[string][]textdif
 	for _, name := range after.RemovedServices {
 		hashes.Insert(hashChange("removedServices", "", name))
 	}
+	for _, change := range after.NodePortChanges {
+		hashes.Insert(hashChange("Service "+change.Service, "nodePorts", fmt.Sprint(change.To)))
+	}
 	if len(hashes) == 0 && before.Hash() != after.Hash() { // A change without fields would match every candidate.
 		hashes.Insert(hashChange("revision", "", after.Hash()))
 	}

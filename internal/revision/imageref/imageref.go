@@ -15,10 +15,11 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/countersign/countersign/internal/revision/resolved"
 	"github.com/distribution/reference"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/utils/lru"
+
+	"github.com/countersign/countersign/internal/revision/resolved"
 )
 
 // Unpinned returns a message for each image without a digest, including the images of in-place workloads, pre-promotion Jobs
@@ -125,12 +126,28 @@ func Merge(pinned, more []string) []string {
 func UsePinned(template *corev1.PodTemplateSpec, pinned []string) {
 	for _, containers := range [][]corev1.Container{template.Spec.InitContainers, template.Spec.Containers} {
 		for i := range containers {
-			c := &containers[i]
-			if k := slices.IndexFunc(pinned, func(p string) bool { return strings.HasPrefix(p, c.Image+"@") }); k >= 0 {
-				c.Image = pinned[k]
-			}
+			containers[i].Image = Pinned(containers[i].Image, pinned)
 		}
 	}
+}
+
+// Pinned returns an image with the digest that pinned has for it, or else unchanged.
+func Pinned(image string, pinned []string) string {
+	if i := slices.IndexFunc(pinned, func(p string) bool { return strings.HasPrefix(p, image+"@") }); i >= 0 {
+		return pinned[i]
+	}
+	return image
+}
+
+// UnresolvedTag returns a tag of a spec that pinned lacks, or is empty. An image that was imported into the node counts as resolved,
+// although it has no digest.
+func UnresolvedTag(spec resolved.Spec, pinned []string) string {
+	for _, tag := range MovingTags(spec, pinned) {
+		if !slices.Contains(pinned, tag) {
+			return tag
+		}
+	}
+	return ""
 }
 
 // LostDigest compares the spec of a Pod before and after admission. It names the first container whose image has a digest in

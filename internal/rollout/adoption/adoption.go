@@ -149,7 +149,7 @@ func (p *planner) servicesOf(source *world.Source, known []v1alpha2.AdoptedServi
 
 	for _, ref := range p.in.Spec.Written.Services {
 		svc := p.in.Service(ref.Name)
-		if svc == nil || !p.in.MayWriteSelector(svc) || p.Active.PromotedPorts()[svc.Name] != "" {
+		if svc == nil || !p.in.MayWriteSelector(svc) || p.Active.Reserves(svc.Name) {
 			continue
 		}
 		selector := maps.Clone(svc.Selector)

@@ -73,6 +73,7 @@ func withRotations(w *world.World, owner configcopy.Owner, rev revision.Revision
 	}
 	for _, known := range w.KnownRevisions(&status) {
 		rev.Config = secrets.KeepRotatingCopies(wanted, known.Config)
+		rev.NodePortChanges = known.NodePortChanges
 		if rev.Hash() == known.Hash {
 			return rev.Config
 		}

@@ -59,7 +59,8 @@ func (c *State) newInPlace() (workloads []v1alpha2.Workload) {
 // takesOverTraffic reports whether the promotion switches a Service from other Pods to a new workload.
 func (c *State) takesOverTraffic(workload v1alpha2.Workload) bool {
 	return slices.ContainsFunc(c.in.Services, func(svc world.Service) bool {
-		hasOtherPods := svc.Color != "" || c.in.Instance(svc.Slot()).Exists || len(c.in.SourceOf(workload.Name).ReplicaSets) > 0
+		selectsOtherSlot := svc.Slot() != workload.Slot(v1alpha2.Blue) && c.in.Instance(svc.Slot()).Exists
+		hasOtherPods := svc.Color != "" || selectsOtherSlot || len(c.in.SourceOf(workload.Name).ReplicaSets) > 0
 		return hasOtherPods && c.in.NewestBackendOf(&svc).Workload == workload.Name
 	})
 }

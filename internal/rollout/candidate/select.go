@@ -8,6 +8,8 @@ import (
 	"slices"
 	"time"
 
+	"k8s.io/apimachinery/pkg/labels"
+
 	"github.com/countersign/countersign/api/v1alpha2"
 	"github.com/countersign/countersign/internal/approval/authors"
 	"github.com/countersign/countersign/internal/rollout/apply"
@@ -136,6 +138,22 @@ func (c *State) newCandidate(color v1alpha2.Color) *v1alpha2.CandidateStatus {
 	next.MayStartRotating = usesSecrets && len(c.in.Secrets.Rotators) == 0
 	c.addAuthorsOfSpec(next)
 	return next
+}
+
+// noteReservations stores which names the ReleaseIndex has to reserve for the candidate, and which it takes from other Releases. Until
+// the candidate has a digest, a missing workload may only be late.
+func (c *State) noteReservations() {
+	if !c.matchesSpec() || c.Status.Digest == "" {
+		return
+	}
+	c.Status.ServicesWithoutWorkload = c.in.ServicesWithoutWorkload()
+	c.Status.TakenServices = nil
+	for _, ref := range c.in.Release.Spec.Services {
+		svc := c.in.Service(ref.Name)
+		if svc != nil && svc.ReturnedBy != "" && svc.ReturnedBy != c.in.Release.Name {
+			c.Status.TakenServices = labels.Merge(c.Status.TakenServices, labels.Set{svc.Name: svc.ReturnedBy})
+		}
+	}
 }
 
 // WaitsForRestOfApply reports whether the candidate still waits for more changes. One apply writes ConfigMaps, Secrets, Deployments

@@ -27,7 +27,7 @@ type TakeOwnership struct {
 	world.Seen
 	// Unroute also makes the Service select nothing.
 	Unroute bool
-	// Restore, if not nil, is the selector for the adopted Pods.
+	// Restore, if not nil, is the new selector, such as that for the adopted Pods.
 	Restore map[string]string
 	Epoch   int64
 }
@@ -241,6 +241,7 @@ type OrphanService struct {
 	world.Seen
 	// Annotations removes the marks of package pruning.
 	Annotations map[string]string
-	// Restore, if not nil, is the selector of its manifest.
+	// Restore and Ports, if not nil, are the selector and the ports of its manifest.
 	Restore map[string]string
+	Ports   []corev1.ServicePort
 }

@@ -4,8 +4,11 @@
 package effect
 
 import (
+	"slices"
+
 	corev1 "k8s.io/api/core/v1"
 
+	"github.com/countersign/countersign/api/v1alpha2"
 	"github.com/countersign/countersign/internal/rollout/world"
 	"github.com/countersign/countersign/internal/workload/servicespec"
 )
@@ -48,7 +51,29 @@ func PruneService(svc *world.Service) Delete {
 // next switch.
 type TakeBackService struct {
 	world.Seen
+	// From is the Release that owns the Service, or empty.
+	From  string
 	Epoch int64
 	// Ports are the approved ports, or nil if the Service keeps its own.
 	Ports []corev1.ServicePort
+}
+
+// ChangeNodePorts carries out the change of the type or the node ports that waits on a Service. It is no part of a switch, because
+// another Service can have the new node port.
+type ChangeNodePorts struct {
+	v1alpha2.NodePortChange
+	ResourceVersion string
+	// Ports are the present ports with their new node ports.
+	Ports []corev1.ServicePort
+}
+
+// NewChangeNodePorts returns that write for a Service on which a change waits.
+func NewChangeNodePorts(svc *world.Service) ChangeNodePorts {
+	write := ChangeNodePorts{NodePortChange: *svc.Manifest.NodePorts, ResourceVersion: svc.ResourceVersion, Ports: slices.Clone(svc.Ports)}
+	for i, port := range write.Ports {
+		if nodePort, moves := write.To.NodePorts[v1alpha2.NodePortKey(port)]; moves || write.To.Type != "" {
+			write.Ports[i].NodePort = nodePort
+		}
+	}
+	return write
 }

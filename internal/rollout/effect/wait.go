@@ -134,6 +134,17 @@ func ForeignEndpoints(namespace, service, object string) *Wait {
 		Advise("Ask who created it, then delete it and remove any finalizers: kubectl delete %s -n %s", object, namespace)
 }
 
+// LeadsElsewhere is a listed Service that can reach unapproved code. elsewhere is the result of World.WhereElseLeads.
+func LeadsElsewhere(namespace string, svc *world.Service, elsewhere string) *Wait {
+	if svc.ForeignEndpoints != "" {
+		return ForeignEndpoints(namespace, svc.Name, svc.ForeignEndpoints)
+	}
+	return NewWait(v1alpha2.ReasonForeignEndpoints,
+		"Service %s is in spec.services, so it may reach only approved Pods of this Release, but it %s", svc.Name, elsewhere).
+		Advise("If that is intended, release a version that does not list it. Otherwise delete it: kubectl delete service %s -n %s",
+			svc.Name, namespace)
+}
+
 // ForeignInstance reports an object of others that has the name of a slot.
 func ForeignInstance(namespace string, instance *world.Instance) *Wait {
 	kind := string(instance.Slot.Kind)

@@ -32,6 +32,9 @@ func (RoutePreview) Why() string  { return "the preview Service follows the cand
 func (Fence) Why() string         { return "a late write of a canceled switch has to fail" }
 func (OrphanService) Why() string { return "the Release no longer routes this Service" }
 
+func (ChangeNodePorts) Why() string {
+	return "the new type or node port is approved, or the Service has left the Release"
+}
 func (TakeBackService) Why() string {
 	return "a rollback has restored the revision that has this Service"
 }

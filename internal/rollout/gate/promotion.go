@@ -141,6 +141,7 @@ func (g *State) addRoutes(target *v1alpha2.RevisionStatus) {
 	for _, name := range g.in.StoredRevision(target.Digest).RemovedServices {
 		delete(stillProtected, name)
 	}
+	target.ListedServices = v1alpha2.ServiceNames(g.in.Release.Spec.Services)
 	target.Services = g.in.ServicesWithActive(active, g.in.SpecServices())
 	for i, service := range target.Services {
 		if v1alpha2.HasService(g.in.Spec.Written.Services, service.Name) {

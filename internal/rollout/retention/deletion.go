@@ -376,6 +376,9 @@ func (u *State) ownersAfterDeletion(instance *world.Instance) (owners []effect.R
 		reachesColor := instance.Slot.Color != "" && u.in.ServiceReaches(&svc, instance.Slot.Color) && !selectsAnotherWorkload
 		isOfApplication := u.isRouted(svc) || active.Routes(svc.Name) || (active != nil && svc.Color == active.Color)
 		hasJustSwitched := svc.Slot() == instance.Slot && svc.Epoch > cmp.Or(active, &v1alpha2.ActiveStatus{}).Epoch
+		if sw := u.traffic.Switch; u.in.StartedEarly(instance.Slot) && (sw == nil || svc.Epoch > sw.Epoch) {
+			hasJustSwitched = false // The operator has routed this Service only for the candidate's tests.
+		}
 		isNeeded := isOfApplication || reachesColor
 		if !isPromoted {
 			isNeeded = instance.Replicas > 0 && u.in.Service(svc.Name) != nil && (reachesColor || hasJustSwitched)

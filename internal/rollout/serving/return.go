@@ -38,6 +38,9 @@ func rememberRevision(to *v1alpha2.RevisionStatus, memory *v1alpha2.LeftMemory) 
 	to.BreakGlassID = was.BreakGlassID
 	to.Irreversible = was.Irreversible
 	to.ReplacedPorts = was.ReplacedPorts
+	if was.ListedServices != nil {
+		to.ListedServices = was.ListedServices
+	}
 	to.CommitsBeforeReturn = was.LatestCommits()
 }
 

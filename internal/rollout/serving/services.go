@@ -18,6 +18,21 @@ import (
 	"github.com/countersign/countersign/internal/text/wording"
 )
 
+// completeListedServices is for revisions that version 0.4.0 has promoted, or that come from a backup. A ControllerRevision lacks the
+// Services of absent workloads, but the spec has them for as long as it is unchanged.
+func (s *State) completeListedServices() {
+	promoted := v1alpha2.ReleaseStatus{Active: s.Active, Previous: s.Previous}
+	for _, revision := range promoted.PromotedRevisions() {
+		stored := s.in.StoredRevision(revision.Digest)
+		switch {
+		case revision.SpecHash == s.in.SpecHash:
+			revision.ListedServices = v1alpha2.ServiceNames(s.in.Release.Spec.Services)
+		case revision.ListedServices == nil && stored != nil:
+			revision.ListedServices = v1alpha2.ServiceNames(stored.Spec.Services)
+		}
+	}
+}
+
 // forgetDeletedServices removes a Service from the active revision if people deleted it with approval, or created it again
 // with other ports. Only the approval frees the name. Without it, the status keeps the hash of the approved ports, and the
 // Service selects nothing.
@@ -33,10 +48,14 @@ func (s *State) forgetDeletedServices() {
 		if svc == nil || !svc.Exists {
 			return slices.Contains(active.RemovedServices, ref.Name)
 		}
-		if s.in.HasLostItsBackend(active, svc) { // Stage traffic then gives it its own selector, unless it prunes the Service.
+		// Stage traffic then returns it to its team, unless it prunes the Service.
+		isUnneeded := s.in.MayPrune(active, svc) && len(svc.Marks.Added) == 0
+		if s.in.HasLostItsBackend(active, svc) {
 			s.out.WakeBy(s.in.Now.Add(world.FastPollInterval)) // no watch reports the Pods of other workloads
-			isUnneeded := s.in.MayPrune(active, svc) && len(svc.Marks.Added) == 0
 			return !s.isSwitching() && (isUnneeded || svc.UnmanagedWorkload != "")
+		}
+		if isUnneeded && svc.Manifest.Ports != nil { // No promotion would give it these ports.
+			return !s.isSwitching()
 		}
 		return !s.in.MayRoute(active, svc)
 	}

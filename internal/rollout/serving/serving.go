@@ -110,6 +110,7 @@ func Watch(in *world.World, services traffic.State) State {
 
 	// 1. Bring status.active up to date, because everything below reads it. The deleted Services are first, so that a
 	// completed rollback does not take them over.
+	s.completeListedServices()
 	s.forgetDeletedServices()
 	s.followCompletedSwitch()
 	s.acceptChangesOfAdmission()

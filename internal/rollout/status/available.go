@@ -133,12 +133,6 @@ func hasReadyEndpoint(svc *world.Service, color v1alpha2.Color) bool {
 // foreignTraffic names an object or a Pod that takes traffic from a Service of the active revision, or returns nil.
 func (r *report) foreignTraffic() *effect.Wait {
 	active := r.status.Active
-	for i := range r.in.Services {
-		svc := &r.in.Services[i]
-		if active.Routes(svc.Name) && svc.ForeignEndpoints != "" {
-			return effect.ForeignEndpoints(r.in.Release.Namespace, svc.Name, svc.ForeignEndpoints)
-		}
-	}
 	if active != nil && r.traffic.SwitchInFlight() == nil {
 		getsTraffic := func(pod world.Pod) bool { return pod.IsServing() && pod.ContentHash == active.Label() }
 		if pod := r.in.EnvironmentOf(&active.RevisionStatus).OutdatedPod(getsTraffic); pod != nil {
@@ -147,7 +141,7 @@ func (r *report) foreignTraffic() *effect.Wait {
 				Advise("The operator deletes it")
 		}
 	}
-	return nil
+	return r.verification.ForeignTraffic
 }
 
 // drainingNote says which Pods of a revision that was rolled back still run. A rollback ends only when they have ended,

@@ -172,6 +172,7 @@ func (r *report) firstFault() *effect.Wait {
 		r.serving.Output().FirstWait(effect.Alarm),
 		r.retention.LostActiveCopy,
 		r.serving.InPlace.Output().FirstWait(effect.Alarm),
+		r.verification.ForeignTraffic,
 		r.firstBlocker(),
 		r.retention.Output().FirstWait(effect.Alarm),
 		r.candidate.Output().FirstWait(effect.Denial),

@@ -36,7 +36,7 @@ func selectorOfOldPods(adopted *v1alpha2.AdoptedStatus, svc *world.Service) map[
 //guard:i1
 func (t *State) narrowSelectorIfNeeded(adopted *v1alpha2.AdoptedStatus, svc *world.Service) bool {
 	narrowed := selectorOfOldPods(adopted, svc)
-	if t.active.PromotedPorts()[svc.Name] != "" || narrowed[servicespec.HashLabel] == "" {
+	if narrowed[servicespec.HashLabel] == "" {
 		return false
 	}
 	if maps.Equal(svc.Selector, narrowed) || svc.Unrouted || selectsBlueOrGreen(svc) {
@@ -65,6 +65,10 @@ func (t *State) followManifests() {
 		if svc.Owner != t.in.Release.Name || !t.in.NamesService(t.active, svc.Name) || t.takingOwnership {
 			continue
 		}
+		if t.mayChangeNodePorts(svc) {
+			t.out.DoLater(effect.NewChangeNodePorts(svc))
+			continue
+		}
 		if selector := t.selectorWithManifestKeys(svc); !maps.Equal(selector, svc.Selector) {
 			t.out.DoLater(effect.AlignSelector{Seen: svc.Seen(), With: selector})
 		} else if svc.Manifest.OperatorEntry > 0 {
@@ -73,10 +77,18 @@ func (t *State) followManifests() {
 	}
 }
 
+// mayChangeNodePorts reports whether a change waits on a Service, and people have approved that change or the removal of the Service.
+func (t *State) mayChangeNodePorts(svc *world.Service) bool {
+	if svc.Manifest.NodePorts == nil || t.active == nil {
+		return false
+	}
+	return world.NodePortsAreApproved(&t.active.RevisionStatus, svc) || t.in.MayPrune(t.active, svc)
+}
+
 // selectorWithManifestKeys returns the selector that a Service of the active revision should have: the keys of the operator, and
 // each key of its manifest that the active Pods have. For any other Service, it returns the current selector.
 //
-// While new ports wait for their approval, the selector has no key of the manifest. Helm 3 sends nothing for a manifest that the
+// While new ports or node ports wait, the selector has no key of the manifest. Helm 3 sends nothing for a manifest that the
 // Service matches, so it could not withdraw those ports otherwise.
 func (t *State) selectorWithManifestKeys(svc *world.Service) map[string]string {
 	if !t.active.Routes(svc.Name) || !svc.HasOwnerAndEpoch || !svc.Selects(&t.active.RevisionStatus) {
@@ -87,7 +99,7 @@ func (t *State) selectorWithManifestKeys(svc *world.Service) map[string]string {
 		return svc.Selector
 	}
 	_, operatorKeys := servicespec.Split(svc.Selector)
-	if t.in.AwaitsPorts(svc) {
+	if t.in.AwaitsPorts(svc) || svc.Manifest.NodePorts != nil {
 		return operatorKeys
 	}
 	return servicespec.Join(t.in.ManifestKeysIn(&t.active.RevisionStatus, svc), operatorKeys)
@@ -103,16 +115,23 @@ func (t *State) manifestKeysAfter(sw *v1alpha2.SwitchStatus, svc *world.Service)
 	return keys
 }
 
-// orphanService gives back a Service that the spec no longer names. If the operator has withheld the selector of its manifest,
-// the Service gets that selector again, unless an unrouted Service would then select the candidate.
+// orphanService returns a Service that the spec no longer names to its team, with the selector and the ports of its manifest. An
+// unrouted Service keeps selecting nothing if it would otherwise select the candidate.
 //
 //guard:i1
 func (t *State) orphanService(svc *world.Service) {
+	if svc.Manifest.NodePorts != nil {
+		t.out.DoLater(effect.NewChangeNodePorts(svc))
+		return // The next decision returns it.
+	}
 	orphan := effect.OrphanService{Seen: svc.Seen(), Annotations: svc.Marks.Removal()}
 	wouldSelectCandidate := svc.Unrouted && t.selectsCandidate(svc.Manifest.Selector)
-	needsOwnSelector := svc.SelectorIsWithheld() || svc.Slot().IsInPlace()
-	if needsOwnSelector && !wouldSelectCandidate {
+	if !wouldSelectCandidate {
 		orphan.Restore = svc.Manifest.Selector
+	}
+	if svc.Manifest.Ports != nil {
+		asWritten := v1alpha2.RoutedService{ServiceRef: v1alpha2.ServiceRef{Name: svc.Name}, SwitchedPorts: svc.Manifest.Ports}
+		orphan.Ports = world.PortsWith([]v1alpha2.RoutedService{asWritten}, svc)
 	}
 	t.out.DoLater(orphan)
 }

@@ -6,6 +6,7 @@ package traffic
 import (
 	"fmt"
 	"maps"
+	"slices"
 
 	"github.com/countersign/countersign/api/v1alpha2"
 	"github.com/countersign/countersign/internal/rollout/effect"
@@ -22,6 +23,7 @@ func ManageServices(t State, routes effect.Routes, request *effect.SwitchRequest
 	}
 
 	t.takeBackServices()
+	t.withholdReservedServices()
 	if len(t.in.SpecProblems) == 0 && !t.in.AwaitsAdoption() && t.in.WorkloadBesideAdopted == "" {
 		t.takeOwnership(routes.Adopted)
 		t.orphanServices()
@@ -32,40 +34,89 @@ func ManageServices(t State, routes effect.Routes, request *effect.SwitchRequest
 	return t
 }
 
-// takeBackServices takes the Services of a restored revision that no switch can route as they are. If the spec lists such a Service with
-// other ports, those ports belong to the candidate and stay.
-//
-//guard:i1
+// takeBackServices takes the Services of a restored revision from their present users, and then restores their ports. These are two
+// writes, because a quota for node ports can deny the second one. If the spec lists such a Service with other ports, those ports
+// belong to the candidate and stay.
 func (t *State) takeBackServices() {
 	if t.active == nil {
 		return
 	}
+	release := t.in.Release.Name
 	approved := t.active.ServicesToReclaim
 	for _, service := range approved {
 		svc := t.in.Service(service.Name)
-		if svc == nil || !svc.Exists || t.active.Routes(svc.Name) || t.in.BelongsToOtherRelease(svc) {
+		if svc == nil || !svc.Exists || t.active.Routes(svc.Name) {
 			continue
 		}
-		portsDiffer := world.PortsDiffer(approved, svc)
-		keepsPorts := !portsDiffer || (v1alpha2.HasService(t.in.Spec.Written.Services, svc.Name) && len(svc.Ports) > 0)
-		isRoutable := t.in.MayWriteSelector(svc) && !portsDiffer
-		isWithheld := svc.Owner != "" && svc.Unrouted && keepsPorts
-		if isRoutable || isWithheld {
+		if t.in.BelongsToOtherRelease(svc) && svc.ReservedFor != release {
+			continue // The ReleaseIndex shows whether that Release has promoted it.
+		}
+		isOwn := svc.Owner == release
+		needsPorts := world.PortsDiffer(approved, svc) && !v1alpha2.HasService(t.in.Spec.Written.Services, svc.Name)
+		if isOwn && !needsPorts {
 			continue
 		}
-		write := effect.TakeBackService{Seen: svc.Seen()}
+
+		write := effect.TakeBackService{Seen: svc.Seen(), From: svc.Owner}
 		if svc.Owner != "" {
-			t.epoch = t.nextEpoch()
+			t.epoch = max(t.nextEpoch(), svc.Epoch+1)
 			write.Epoch = t.epoch
 		}
-		if !keepsPorts {
+		if isOwn || len(svc.Ports) == 0 {
 			write.Ports = world.PortsWith(approved, svc)
 		}
 		t.takingOwnership = true
 		t.out.DoLater(write)
-		t.out.RecordWarningEvent(effect.EventSelectorRepaired,
-			"Service "+svc.Name+" differs from the one that was approved with the restored revision. The operator reclaims it")
+		if !isOwn && !svc.Unrouted {
+			t.out.RecordWarningEvent(effect.EventSelectorRepaired,
+				"The restored revision lists Service "+svc.Name+", so the operator takes it from its present Pods")
+		}
 	}
+}
+
+// withholdReservedServices makes each Service that has no promoted workload select nothing. If a Service that the operator has never
+// routed already leads elsewhere, people have to decide, so the operator cuts no traffic. An invalid spec does not delay this.
+func (t *State) withholdReservedServices() {
+	for i := range t.in.Services {
+		svc := &t.in.Services[i]
+		if !t.in.MustLeadNowhere(t.active, svc) || !t.in.MayWriteSelector(svc) || t.isTakingBack(svc) {
+			continue
+		}
+		wasRouted := t.active.PromotedPorts()[svc.Name] != ""
+		switch {
+		case !wasRouted && !svc.Unrouted && t.in.WhereElseLeads(svc) != "":
+		case svc.Owner == "":
+			if svc.InIndex {
+				t.writeOwnership(effect.TakeOwnership{Seen: svc.Seen(), Unroute: true})
+			}
+		case t.hasStartedWorkload(svc):
+			t.routeToStartedWorkload(svc)
+		case !svc.Unrouted:
+			t.unrouteService(svc)
+		}
+	}
+}
+
+// hasStartedWorkload reports whether a listed Service belongs to a new in-place workload that has its approval to start.
+func (t *State) hasStartedWorkload(svc *world.Service) bool {
+	isListed := v1alpha2.HasService(t.in.Spec.Written.Services, svc.Name)
+	return isListed && t.in.StartedEarly(t.in.NewestBackendOf(svc).Slot(v1alpha2.Blue))
+}
+
+// routeToStartedWorkload does not wait for the promotion, because the candidate may need that workload to become ready.
+func (t *State) routeToStartedWorkload(svc *world.Service) {
+	if slot := t.in.NewestBackendOf(svc).Slot(v1alpha2.Blue); svc.Slot() != slot {
+		t.epoch = t.nextEpoch()
+		t.writeOwnership(effect.TakeOwnership{Seen: svc.Seen(), Restore: slot.Labels(t.in.Release.Name), Epoch: t.epoch})
+	}
+}
+
+// isTakingBack reports whether takeBackServices has a write for a Service.
+func (t *State) isTakingBack(svc *world.Service) bool {
+	return slices.ContainsFunc(t.out.LaterActions, func(action effect.Action) bool {
+		write, isTakeBack := action.(effect.TakeBackService)
+		return isTakeBack && write.Service == svc.Name
+	})
 }
 
 // takeOwnership takes ownership of the Services before they select any revision.
@@ -80,11 +131,14 @@ func (t *State) takeOwnership(adopted *v1alpha2.AdoptedStatus) {
 		if t.active.Routes(svc.Name) || t.in.JoinsActiveRevision(t.active, svc) {
 			continue // a switch writes this Service
 		}
-		if t.active != nil && v1alpha2.HasService(t.active.ServicesToReclaim, svc.Name) {
-			continue // a switch or takeBackServices writes it
+		if t.in.MustLeadNowhere(t.active, svc) {
+			continue // withholdReservedServices writes it
 		}
 		if svc.Unrouted && svc.Owner != "" {
-			continue // it selects nothing until a promotion
+			if t.hasStartedWorkload(svc) {
+				t.routeToStartedWorkload(svc)
+			}
+			continue // otherwise it selects nothing until a promotion
 		}
 		if t.narrowSelectorIfNeeded(adopted, svc) {
 			continue
@@ -110,12 +164,6 @@ func (t *State) takeOwnershipOf(adopted *v1alpha2.AdoptedStatus, svc *world.Serv
 	selectsAllowedColor := svc.Color != "" && t.in.MayServe(t.active, svc.Color)
 	matchesCandidate := t.selectsCandidate(svc.Selector)
 	hasTraffic := t.hasOtherEndpoints(svc) || maps.Equal(svc.Selector, selectorOfOldPods(adopted, svc))
-	if t.active.PromotedPorts()[svc.Name] != "" || t.in.WasApprovedWithOtherPorts(t.active, svc) {
-		// An approved Service was recreated with other ports, and admission has left its selector in place.
-		// Treat it like a Service that would reach the candidate, and that has no traffic to lose.
-		matchesCandidate = true
-		hasTraffic = false
-	}
 
 	switch {
 	case !selectsAllowedColor && matchesCandidate && hasTraffic:
@@ -158,6 +206,9 @@ func (t *State) hasAdoptedPodsFor(svc *world.Service) bool {
 //
 //guard:i4
 func (t *State) selectsUnpromotedInPlace(svc *world.Service) bool {
+	if t.hasStartedWorkload(svc) && len(t.in.SourceOf(svc.Workload).ReplicaSets) == 0 {
+		return false
+	}
 	hasSafeSelector := len(svc.Manifest.Selector) > 0 && !t.selectsCandidate(svc.Manifest.Selector)
 	return svc.Slot().IsInPlace() && svc.Owner != "" && !t.in.WasPromoted(t.active, svc) && hasSafeSelector
 }
@@ -209,7 +260,8 @@ func (t *State) orphanServices() {
 		if hasOwnPreview && t.active.Routes(svc.Name) && t.active.SlotBehind(svc.Name).Color == "" && !t.in.HasPreview(svc) {
 			t.out.DoLater(effect.EndPreview(svc.Preview))
 		}
-		if svc.Owner != t.in.Release.Name || t.in.NamesService(t.active, svc.Name) || t.active.PromotedPorts()[svc.Name] != "" {
+		isListed := v1alpha2.HasService(t.in.Release.Spec.Services, svc.Name)
+		if svc.Owner != t.in.Release.Name || isListed || t.active.Routes(svc.Name) || t.in.MustLeadNowhere(t.active, svc) {
 			continue
 		}
 		if t.active == nil && t.in.WasPromoted(nil, svc) {
@@ -240,6 +292,13 @@ func (t *State) OwnsServices() bool {
 		}
 		if !svc.InIndex || svc.HasUnlabeledSlices {
 			return false // people can still add endpoints to it
+		}
+	}
+	for _, name := range t.in.ServicesWithoutWorkload() {
+		svc := t.in.Service(name)
+		isProtected := !svc.Exists || (svc.Owner == t.in.Release.Name && !svc.HasUnlabeledSlices)
+		if svc.ReservedFor != t.in.Release.Name || !isProtected {
+			return false
 		}
 	}
 	return true

@@ -56,9 +56,11 @@ func (v *State) recordPromotedContent() {
 			v.record(deployment.Slot.Workload, promoted.Label(), v1alpha2.ContentPromoted)
 		}
 	}
+	v.activeContent = map[string]string{}
 	if content := v.in.ContentOf(&active.RevisionStatus); content != nil {
 		for _, workload := range content.InPlace() {
-			v.record(workload.Name, inplace.ContentHash(content, &workload), v1alpha2.ContentPromoted)
+			v.activeContent[workload.Name] = inplace.ContentHash(content, &workload)
+			v.record(workload.Name, v.activeContent[workload.Name], v1alpha2.ContentPromoted)
 		}
 	}
 }

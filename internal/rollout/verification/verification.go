@@ -19,10 +19,13 @@
 // The ledger is committed before the writes that start Pods. Promoted content stays in it for as long as a Pod can have it, because an
 // in-place update can leave Pods of several earlier revisions.
 //
+// What it cannot repair, it reports: a listed Service that leads elsewhere, and a Pod with other images than its revision. See outward.go.
+//
 // The stage also gives each Pod the label with its role, if its revision sets spec.podRoleLabel.
 package verification
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"time"
@@ -46,10 +49,15 @@ type State struct {
 	in  *world.World
 	out effect.Output
 
+	// ForeignTraffic says how a listed Service reaches unapproved code in spite of the operator's writes, or is nil.
+	ForeignTraffic *effect.Wait
+
 	// status has the fields of the earlier stages, and the ledger.
 	status v1alpha2.ReleaseStatus
 	// terminated has the names of the Pods for which this decision has a write.
 	terminated sets.Set[string]
+	// activeContent has the content hash of each in-place workload in the active revision, by the name of the workload.
+	activeContent map[string]string
 }
 
 // FromStatus returns the state that the status stores.
@@ -85,6 +93,9 @@ func Verify(in *world.World, services traffic.State, active serving.State, cand 
 	v.recordAdoptedContent()
 
 	v.verifyEndpoints()
+	if services.PatchingSwitch() == nil {
+		v.ForeignTraffic = cmp.Or(v.findServiceThatLeadsElsewhere(), v.findWrongImage())
+	}
 	if slices.ContainsFunc(v.ownServices(), func(svc *world.Service) bool { return svc.Epoch > in.Release.Status.Epoch }) {
 		return v // The status is missing or outdated, for example in the middle of a restore.
 	}

@@ -22,6 +22,7 @@ import (
 func (w *World) Manifests() manifests.Live {
 	in := manifests.Input{Spec: w.Spec, Config: w.Config.Wanted, CheckTemplates: w.CheckTemplates, Ports: map[string][]corev1.ServicePort{}}
 	in.Routes = w.SpecServices()
+	in.NodePortChanges = w.unapprovedNodePortChanges()
 	for i, ref := range in.Routes {
 		if svc := w.Service(ref.Name); svc != nil && svc.Exists {
 			in.Routes[i].Backend = svc.backendAmong(w.Spec.Contents())

@@ -123,30 +123,35 @@ func (d *Instance) Uses(ref v1alpha2.ConfigRef) bool {
 	return slices.ContainsFunc(configcopy.Sources(d.Template), func(source configcopy.Source) bool { return source.ConfigRef == ref })
 }
 
-// KnownRevision identifies a revision of the status by its hash, and has its snapshots.
+// KnownRevision identifies a revision of the status by its hash, and has the parts of it that the manifests do not show.
 type KnownRevision struct {
-	Hash   string
-	Config []v1alpha2.ConfigSnapshot
+	Hash            string
+	Config          []v1alpha2.ConfigSnapshot
+	NodePortChanges []v1alpha2.NodePortChange
 }
 
 // KnownRevisions returns the revisions in a status. Rotations can make several of them equal to the spec, and then
 // the first one counts. A halted candidate is first, so that it stays halted.
 func (w *World) KnownRevisions(st *v1alpha2.ReleaseStatus) (known []KnownRevision) {
 	for _, r := range st.PromotedRevisions() {
-		known = append(known, KnownRevision{r.RevisionHash, r.Config})
+		known = append(known, KnownRevision{r.RevisionHash, r.Config, r.NodePortChanges})
 	}
 	if c := st.Candidate; c != nil {
 		at := 0
 		if st.Active != nil && c.Halted == nil {
 			at = 1
 		}
-		known = slices.Insert(known, at, KnownRevision{c.RevisionHash, c.Config})
+		changes := w.unapprovedNodePortChanges()
+		if stored := w.StoredRevision(c.Digest); stored != nil {
+			changes = stored.NodePortChanges
+		}
+		known = slices.Insert(known, at, KnownRevision{c.RevisionHash, c.Config, changes})
 	}
 	if previous := w.PreviousOfDeletedRelease(); previous != nil {
-		known = append(known, KnownRevision{previous.RevisionHash, previous.Config})
+		known = append(known, KnownRevision{previous.RevisionHash, previous.Config, previous.NodePortChanges})
 	}
 	if arrived := w.StoredRevision(st.AdoptedDigest); arrived != nil {
-		known = append(known, KnownRevision{arrived.Hash(), arrived.Config})
+		known = append(known, KnownRevision{Hash: arrived.Hash(), Config: arrived.Config})
 	}
 	return known
 }

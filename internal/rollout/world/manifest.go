@@ -22,6 +22,8 @@ type Manifest struct {
 	SelectorHistory []configcopy.Change
 	// Ports is nil unless the Service has others.
 	Ports v1alpha2.ServicePorts
+	// NodePorts is nil unless a change of the type or the node ports waits.
+	NodePorts *v1alpha2.NodePortChange
 	// WantedPortsHash and ServedPortsHash are what the ports of the manifest and those of the Service add to the hash of a revision.
 	WantedPortsHash, ServedPortsHash string
 	// OperatorEntry is the position of the operator's entry in metadata.managedFields, from 1, or 0.
@@ -45,13 +47,13 @@ func (w *World) AwaitsPorts(svc *Service) bool {
 	return svc.Manifest.Ports != nil && v1alpha2.HasService(w.Spec.Written.Services, svc.Name)
 }
 
-// changedServices returns the Services of the spec whose ports or selector need an approval. The hashes identify their ports.
+// changedServices returns the Services of the spec whose ports, node ports or selector need an approval. The hashes identify their ports.
 //
 //guard:i6
 func (w *World) changedServices(active *v1alpha2.ActiveStatus) (changed []authors.ChangedObject) {
 	for _, route := range w.NewestRoutes(active) {
 		svc := w.Service(route.Service)
-		if !w.AwaitsPorts(svc) && !route.SelectorNeedsApproval() {
+		if !w.AwaitsPorts(svc) && w.unapprovedNodePorts(svc) == nil && !route.SelectorNeedsApproval() {
 			continue
 		}
 		ref := v1alpha2.ConfigRef{Kind: servicespec.Kind, Name: svc.Name}

@@ -99,6 +99,7 @@ func (w *World) NewestRevision() revision.Revision {
 			newest.Services[i].PortsHash = servicespec.Hash(service.Ports)
 		}
 	}
+	newest.NodePortChanges = w.nodePortChangesOf(newest)
 	return newest
 }
 
@@ -109,10 +110,12 @@ func (w *World) NewestRevision() revision.Revision {
 func (w *World) hidesWaitingPorts(newest *revision.Revision, service revision.Service) bool {
 	active := w.Release.Status.Active
 	svc := w.Service(service.Name)
-	if active == nil || svc == nil || !w.AwaitsPorts(svc) || newest.Hash() != active.RevisionHash {
+	if active == nil || svc == nil || !w.AwaitsPorts(svc) {
 		return false
 	}
-	return w.WasApprovedWithOtherPorts(active, &Service{Name: service.Name, Ports: service.Ports})
+	asActive := *newest
+	asActive.NodePortChanges = active.NodePortChanges
+	return asActive.Hash() == active.RevisionHash && w.WasApprovedWithOtherPorts(active, &Service{Name: service.Name, Ports: service.Ports})
 }
 
 // promotedHash returns the PortsHash that some ports have in the active revision, its rollback target or the revision

@@ -155,9 +155,6 @@ func (w *World) NewestBackendOf(svc *Service) v1alpha2.Backend {
 //guard:i4
 func (w *World) WorkloadToJoin(active *v1alpha2.ActiveStatus, svc *Service) *v1alpha2.Workload {
 	running := w.WorkloadsOf(&active.RevisionStatus)
-	if approved := w.approvalOfUnrouted(active, svc); approved != nil {
-		return DeploymentNamed(approved.Workload, running)
-	}
 	if reached := w.EnvironmentOf(&active.RevisionStatus).Find(svc.matchesPodsOf); reached != nil {
 		return DeploymentNamed(reached.Slot.Workload, running)
 	}
@@ -181,7 +178,7 @@ func (w *World) NewestRoutes(active *v1alpha2.ActiveStatus) (routes []authors.Ro
 			Service:      svc.Name,
 			Workload:     newest.Workload,
 			SelectorHash: svc.Manifest.SelectorHash,
-			PortsHash:    servicespec.Hash(svc.ManifestPorts()),
+			PortsHash:    servicespec.HashWithNodePorts(svc.ManifestPorts(), svc.Manifest.NodePorts),
 		}
 		if !route.IsAdded {
 			running := w.WorkloadsOf(&active.RevisionStatus)
@@ -280,12 +277,17 @@ func (w *World) IsLeftOver(active *v1alpha2.ActiveStatus, svc *Service) bool {
 	return approved != nil && !v1alpha2.HasService(approved.Spec.Services, svc.Name)
 }
 
-// HasLostItsBackend reports whether a promotion has removed a Service together with its workload.
+// HasLostItsBackend reports whether a promotion has removed a Service together with its workload, or the manifest of a removed
+// Service no longer selects that workload.
 func (w *World) HasLostItsBackend(active *v1alpha2.ActiveStatus, svc *Service) bool {
 	if !w.IsLeftOver(active, svc) || !slices.Contains(active.RemovedServices, svc.Name) {
 		return false
 	}
-	return DeploymentNamed(active.SlotBehind(svc.Name).Workload, w.WorkloadsOf(&active.RevisionStatus)) == nil
+	backend := DeploymentNamed(active.SlotBehind(svc.Name).Workload, w.WorkloadsOf(&active.RevisionStatus))
+	if backend == nil {
+		return true
+	}
+	return len(svc.Manifest.Selector) > 0 && !SelectorMatches(svc.Manifest.Selector, backend.Template.Labels)
 }
 
 // MayPrune reports whether a promotion has removed a Service, and no automatic rollback can need it. A rollback alone removes no
@@ -308,11 +310,17 @@ func (w *World) UnlistedServices(active *v1alpha2.ActiveStatus) (names []string)
 	if active == nil {
 		protected = w.RevisionOfDeletedRelease.PortHashes
 	}
-	for _, name := range slices.Sorted(maps.Keys(protected)) {
+	for name := range protected {
 		if !v1alpha2.HasService(w.Spec.Written.Services, name) {
 			names = append(names, name)
 		}
 	}
+	for _, name := range cmp.Or(active, &v1alpha2.ActiveStatus{}).ListedServices {
+		if protected[name] == "" && !v1alpha2.HasService(w.Release.Spec.Services, name) {
+			names = append(names, name)
+		}
+	}
+	slices.Sort(names)
 	return names
 }
 

@@ -5,6 +5,7 @@ package world
 
 import (
 	"slices"
+	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/labels"
@@ -25,6 +26,8 @@ type Service struct {
 	Exists bool
 	// Owner is the Release in its label. Empty before a Release takes ownership.
 	Owner string
+	// ReservedFor and ReturnedBy are the Releases that the fields promoted and returned of the ReleaseIndex have for its name.
+	ReservedFor, ReturnedBy string
 	// HasOwnerAndEpoch is true when that label and the epoch are valid.
 	HasOwnerAndEpoch bool
 	// InIndex is true when the ReleaseIndex has it and its preview. Then the API server denies endpoints that users add
@@ -230,28 +233,13 @@ func (w *World) MayRoute(active *v1alpha2.ActiveStatus, svc *Service) bool {
 }
 
 // IsNewService reports whether the spec lists a Service that was never approved, and whose selector matches the Pods
-// of the application. Until the operator routes it, such a Service can reach a candidate. A Service is also new if it was deleted
-// with approval, and a rollback needs it again.
+// of the application. Until the operator routes it, such a Service can reach a candidate.
 func (w *World) IsNewService(active *v1alpha2.ActiveStatus, svc *Service) bool {
 	if active == nil || !v1alpha2.HasService(w.Spec.Written.Services, svc.Name) {
 		return false
 	}
-	isUntouched := svc.Owner == "" && svc.Color == ""
-	wasNeverRouted := (isUntouched || w.approvalOfUnrouted(active, svc) != nil) && active.PromotedPorts()[svc.Name] == ""
+	wasNeverRouted := svc.Owner == "" && svc.Color == "" && !active.Reserves(svc.Name)
 	return wasNeverRouted && w.MayWriteSelector(svc) && w.WorkloadToJoin(active, svc) != nil
-}
-
-// approvalOfUnrouted returns what people approved with the active revision for a Service that the operator has made select nothing,
-// or nil. For example, helm rollback creates a removed Service again, a moment before the operator restores the revision that has it.
-//
-//guard:i1
-func (w *World) approvalOfUnrouted(active *v1alpha2.ActiveStatus, svc *Service) *revision.Service {
-	stored := w.StoredRevision(active.Digest)
-	wasCandidate := stored != nil && stored.Number > 0 // what ran before the Release also lists Services that never reached it
-	if !wasCandidate || svc.Owner != w.Release.Name || !svc.Unrouted {
-		return nil
-	}
-	return w.approvedService(active, svc.Name)
 }
 
 // approvedService returns a Service as the stored active revision has it, or nil.
@@ -387,5 +375,41 @@ func SelectorMatches(selector, of map[string]string) bool {
 //
 //guard:i17
 func (w *World) WasPromoted(active *v1alpha2.ActiveStatus, svc *Service) bool {
-	return active.PromotedPorts()[svc.Name] != "" || w.RevisionOfDeletedRelease.PortHashes[svc.Name] != ""
+	return active.Reserves(svc.Name) || w.RevisionOfDeletedRelease.Reserves(svc.Name)
+}
+
+// ServicesWithoutWorkload returns the names in spec.services whose optional workload is absent.
+func (w *World) ServicesWithoutWorkload() []string {
+	return slices.DeleteFunc(v1alpha2.ServiceNames(w.Spec.ListedServices), func(name string) bool {
+		return v1alpha2.HasService(w.Spec.Written.Services, name)
+	})
+}
+
+// MustLeadNowhere reports whether a Service has a reserved name, but no promoted workload.
+func (w *World) MustLeadNowhere(active *v1alpha2.ActiveStatus, svc *Service) bool {
+	cand := w.Release.Status.Candidate
+	isOfCandidate := cand != nil && slices.Contains(cand.ServicesWithoutWorkload, svc.Name)
+	if active == nil {
+		return isOfCandidate && !w.WasPromoted(nil, svc)
+	}
+	return !active.Routes(svc.Name) && (isOfCandidate || active.Reserves(svc.Name))
+}
+
+// WhereElseLeads completes the words "Service NAME" if that Service can send traffic to anything but Pods of the Release, or if the
+// operator cannot prevent that. It is empty otherwise.
+func (w *World) WhereElseLeads(svc *Service) string {
+	switch {
+	case w.BelongsToOtherRelease(svc):
+		return "belongs to Release " + svc.Owner
+	case svc.ForeignEndpoints != "":
+		return "gets endpoints from " + svc.ForeignEndpoints
+	case !svc.Exists || svc.Unrouted || svc.IsRouted():
+		return ""
+	case svc.Unsupported != "":
+		problem, _, _ := strings.Cut(svc.Unsupported, ". ")
+		return problem
+	case svc.Endpoints.Other+svc.Endpoints.Blue+svc.Endpoints.Green > 0:
+		return "sends traffic to other Pods"
+	}
+	return ""
 }

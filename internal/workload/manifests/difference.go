@@ -17,16 +17,18 @@ import (
 	"github.com/countersign/countersign/api/v1alpha2"
 	"github.com/countersign/countersign/internal/revision/imageref"
 	"github.com/countersign/countersign/internal/text/jsondiff"
+	"github.com/countersign/countersign/internal/workload/servicespec"
 )
 
 // Live is the normal form of a Release in the cluster.
 type Live struct {
-	form      form
-	templates map[string]*v1alpha2.CheckTemplate
+	form            form
+	templates       map[string]*v1alpha2.CheckTemplate
+	nodePortChanges []v1alpha2.NodePortChange
 }
 
 // Of returns the normal form of a Release in the cluster.
-func Of(in Input) Live { return Live{normalForm(in), in.CheckTemplates} }
+func Of(in Input) Live { return Live{normalForm(in), in.CheckTemplates, in.NodePortChanges} }
 
 // Difference names the first difference to an attested form. It is empty if they match. A ConfigMap or
 // Service that the manifests lack makes no difference, and Covered does not return it.
@@ -80,7 +82,23 @@ func (l Live) Difference(attested json.RawMessage) string {
 			return "in " + name + ", " + d
 		}
 	}
+	for _, change := range l.nodePortChanges {
+		name := objectKey(servicespec.Kind, change.Service)
+		if service, isAttested := want.Objects[name]; isAttested && !leadsTo(change, service.Exposure) {
+			return name + " has another type or other node ports than in the attested manifests"
+		}
+	}
 	return ""
+}
+
+// leadsTo reports whether a change gives a Service only values that its manifest has.
+func leadsTo(change v1alpha2.NodePortChange, manifest v1alpha2.Exposure) bool {
+	for port, nodePort := range change.To.NodePorts {
+		if manifest.NodePorts[port] != nodePort {
+			return false
+		}
+	}
+	return change.To.Type == "" || manifest.Type == ""
 }
 
 // describeFirstDifference names the first field in which two specs differ, or is empty.

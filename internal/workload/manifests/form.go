@@ -53,6 +53,9 @@ type object struct {
 	Data string `json:"data,omitempty"`
 	// Workload is the workload that a Service selects.
 	Workload string `json:"workload,omitempty"`
+	// Exposure is what the manifest of a Service says, unless it has the type ClusterIP. The form of a cluster lacks it, because most
+	// of its changes need no approval.
+	Exposure v1alpha2.Exposure `json:"exposure,omitzero"`
 }
 
 // objectSpec has the names of the fields in these objects, so that a difference has their path.
@@ -76,6 +79,9 @@ type Input struct {
 	Config []v1alpha2.ConfigSnapshot
 	// Ports are those in the manifests of the Services, by name.
 	Ports map[string][]corev1.ServicePort
+	// Exposures are those in rendered manifests, by the name of the Service. NodePortChanges are those that wait in a cluster.
+	Exposures       map[string]v1alpha2.Exposure
+	NodePortChanges []v1alpha2.NodePortChange
 	// Routes has the workload that each Service's own selector matches. The backend is empty if it matches none.
 	Routes []v1alpha2.RoutedService
 	// CheckTemplates are those whose content Spec has, by name.
@@ -109,7 +115,8 @@ func normalForm(in Input) form {
 				return cmp.Or(cmp.Compare(a.Port, b.Port), cmp.Compare(a.Protocol, b.Protocol))
 			})
 			backend := v1alpha2.BackendOf(in.Routes, ref.Name)
-			f.Objects[objectKey(servicespec.Kind, ref.Name)] = object{Spec: objectSpec{Ports: ports}, Workload: backend.Workload}
+			service := object{Spec: objectSpec{Ports: ports}, Workload: backend.Workload, Exposure: in.Exposures[ref.Name]}
+			f.Objects[objectKey(servicespec.Kind, ref.Name)] = service
 		}
 	}
 	return f

@@ -175,6 +175,7 @@ func (r *rendered) readInput(release objectID) (in Input, err error) {
 	}
 
 	in.Ports = map[string][]corev1.ServicePort{}
+	in.Exposures = map[string]v1alpha2.Exposure{}
 	leavesSelectorToOperator := map[string]bool{}
 	for _, ref := range rel.Spec.Services {
 		var svc corev1.Service
@@ -184,6 +185,7 @@ func (r *rendered) readInput(release objectID) (in Input, err error) {
 		}
 		if found {
 			in.Ports[ref.Name] = svc.Spec.Ports
+			in.Exposures[ref.Name] = exposureOf(&svc)
 			leavesSelectorToOperator[ref.Name] = len(svc.Spec.Selector) == 0
 		}
 		ports := v1alpha2.PortsOf(svc.Spec.Ports).WithDefaults()
@@ -249,4 +251,19 @@ func (r *rendered) readHooks(spec v1alpha2.ReleaseSpec, namespace string) (map[s
 		}
 	}
 	return hooks, nil
+}
+
+// exposureOf returns the type and the node ports in a manifest. It is empty for the type ClusterIP.
+func exposureOf(svc *corev1.Service) (exposure v1alpha2.Exposure) {
+	if svc.Spec.Type == "" || svc.Spec.Type == corev1.ServiceTypeClusterIP {
+		return exposure
+	}
+	exposure = v1alpha2.Exposure{Type: svc.Spec.Type, NodePorts: map[string]int32{}}
+	for _, port := range svc.Spec.Ports {
+		port.Protocol = cmp.Or(port.Protocol, corev1.ProtocolTCP)
+		if port.NodePort != 0 {
+			exposure.NodePorts[v1alpha2.NodePortKey(port)] = port.NodePort
+		}
+	}
+	return exposure
 }

@@ -24,8 +24,7 @@ import (
 // Admitted is a write of a Service as the API server should store it.
 type Admitted struct {
 	*corev1.Service
-	// OldPortsHash and NewPortsHash are the hashes of the manifest's ports before and after the write. Both are empty if the
-	// write does not change these ports.
+	// OldPortsHash and NewPortsHash are the ManifestHash before and after the write.
 	OldPortsHash, NewPortsHash string
 }
 
@@ -47,7 +46,9 @@ func Admit(stored, sent *corev1.Service, manager string) Admitted {
 	}
 
 	// The webhook's annotations keep their stored values. The epoch gets its stored value only if the request removes it.
-	restored := []string{v1alpha2.SelectorAnnotation, v1alpha2.PortsAnnotation, v1alpha2.ConfigAuthorsAnnotation}
+	restored := []string{
+		v1alpha2.SelectorAnnotation, v1alpha2.PortsAnnotation, v1alpha2.NodePortsAnnotation, v1alpha2.ConfigAuthorsAnnotation,
+	}
 	if _, kept := a.Annotations[v1alpha2.EpochAnnotation]; !kept {
 		restored = append(restored, v1alpha2.EpochAnnotation)
 	}
@@ -61,8 +62,13 @@ func Admit(stored, sent *corev1.Service, manager string) Admitted {
 	a.keepSelector(stored)
 	if stored.Labels[v1alpha2.RoleLabel] == v1alpha2.RoleActive {
 		request := writeRequest{stored: stored, sent: sent, manager: manager}
-		a.keepPorts(stored, request.manifestPorts())
+		isValid := a.keepPorts(stored, request.manifestPorts())
+		if isValid {
+			a.holdNodePorts(request)
+		}
 	}
+	a.OldPortsHash = ManifestHash(stored)
+	a.NewPortsHash = ManifestHash(a.Service)
 	return a
 }
 
@@ -82,21 +88,20 @@ func (a *Admitted) keepSelector(stored *corev1.Service) {
 	a.Annotations[v1alpha2.SelectorAnnotation] = EncodeSelector(manifestKeys)
 }
 
-// keepPorts keeps the stored ports, except for their node ports. It saves the wanted ports in an annotation.
-func (a *Admitted) keepPorts(stored *corev1.Service, wanted []corev1.ServicePort) {
+// keepPorts keeps the stored ports, except for their node ports. It saves the wanted ports in an annotation. If those are invalid,
+// it does nothing.
+func (a *Admitted) keepPorts(stored *corev1.Service, wanted []corev1.ServicePort) (isValid bool) {
 	saved := savedPortsOf(stored)
 	savedHash := Hash(saved.Ports.WithDefaults())
 	wantedHash := Hash(wanted)
 	if savedHash != wantedHash {
 		// A manifest can always return to the stored ports, even if they do not fit into the status.
 		if !areValidPorts(wanted) && wantedHash != Hash(stored.Spec.Ports) {
-			return
+			return false
 		}
 		saved.Ports = v1alpha2.PortsOf(wanted)
 		text, _ := json.Marshal(saved) // ports always have an encoding
 		a.Annotations[v1alpha2.PortsAnnotation] = string(text)
-		a.OldPortsHash = savedHash
-		a.NewPortsHash = wantedHash
 	}
 
 	sentPorts := a.Spec.Ports
@@ -106,6 +111,7 @@ func (a *Admitted) keepPorts(stored *corev1.Service, wanted []corev1.ServicePort
 			a.Spec.Ports[i].NodePort = sentPorts[k].NodePort
 		}
 	}
+	return true
 }
 
 // writeRequest is a write of a Service as admission sees it.
@@ -150,8 +156,7 @@ func (w writeRequest) inferManifestPorts(merged []corev1.ServicePort) []corev1.S
 	// An apply that returns to the stored ports differs from an unrelated write only by its selector. For that reason,
 	// the operator leaves the manifest's keys out of the selector while ports wait.
 	keepsPorts := Hash(merged) == Hash(w.stored.Spec.Ports)
-	keepsSelector := maps.Equal(w.sent.Spec.Selector, w.stored.Spec.Selector)
-	if keepsPorts && keepsSelector && !strings.HasPrefix(w.manager, "helm") {
+	if keepsPorts && !w.isApply() {
 		return saved
 	}
 
@@ -182,7 +187,7 @@ func (w writeRequest) serverSideAppliedPorts() (ports []corev1.ServicePort, ok b
 		if entry.Manager == v1alpha2.FieldManager {
 			continue
 		}
-		for key, fields := range ownedPortFields(entry) {
+		for key, fields := range ownedSpecOf(entry).Ports {
 			if entry.Manager == w.manager && entry.Operation == metav1.ManagedFieldsOperationApply {
 				managerApplies = true
 			}
@@ -210,18 +215,21 @@ func (w writeRequest) serverSideAppliedPorts() (ports []corev1.ServicePort, ok b
 	return ports, managerApplies && len(ports) > 0
 }
 
-// ownedPortFields returns the fields that an entry of metadata.managedFields owns in each port. A port has a key such as
-// k:{"port":80,"protocol":"TCP"}, and a field has a key such as f:targetPort.
-func ownedPortFields(entry metav1.ManagedFieldsEntry) map[string]map[string]any {
+// ownedSpec has the fields of a Service's spec that an entry of metadata.managedFields owns.
+type ownedSpec struct {
+	// Ports has a key such as k:{"port":80,"protocol":"TCP"} for each port, and a key such as f:targetPort for each of its fields.
+	Ports map[string]map[string]any `json:"f:ports"`
+	Type  any                       `json:"f:type"`
+}
+
+func ownedSpecOf(entry metav1.ManagedFieldsEntry) ownedSpec {
 	var fields struct {
-		Spec struct {
-			Ports map[string]map[string]any `json:"f:ports"`
-		} `json:"f:spec"`
+		Spec ownedSpec `json:"f:spec"`
 	}
 	if entry.FieldsV1 == nil || json.NewDecoder(entry.FieldsV1.GetRawReader()).Decode(&fields) != nil {
-		return nil
+		return ownedSpec{}
 	}
-	return fields.Spec.Ports
+	return fields.Spec
 }
 
 // clientSideAppliedPorts returns the ports of a client-side apply with a new manifest.

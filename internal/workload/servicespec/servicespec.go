@@ -18,6 +18,8 @@ package servicespec
 
 import (
 	"cmp"
+	"crypto/sha256"
+	"encoding/hex"
 	"encoding/json"
 	"fmt"
 	"maps"
@@ -71,6 +73,11 @@ func Join(manifestKeys, operatorKeys map[string]string) map[string]string {
 	return selector
 }
 
+// SelectsNothing reports whether a selector has the color that no Pod of a Release has.
+func SelectsNothing(selector map[string]string) bool {
+	return selector[v1alpha2.ReleaseLabel] != "" && selector[v1alpha2.ColorLabel] == v1alpha2.ColorNone
+}
+
 // trustedAnnotation returns an annotation of a Service that belongs to a Release. It returns nil for other Services,
 // because any user can write their annotations.
 func trustedAnnotation(svc *corev1.Service, key string) []byte {
@@ -89,9 +96,9 @@ func Selector(svc *corev1.Service) map[string]string {
 // savedSelectorOf returns the selector in the annotation. Without a valid annotation, it returns the selector of the Service.
 //
 // A recreated Service has the annotation before a Release owns it. So the annotation of a Service
-// without a Release counts too, but only if that Service has no selector.
+// without a Release counts too, but only if that Service selects nothing.
 func savedSelectorOf(svc *corev1.Service) map[string]string {
-	if svc.Labels[v1alpha2.ReleaseLabel] == "" && len(svc.Spec.Selector) > 0 {
+	if svc.Labels[v1alpha2.ReleaseLabel] == "" && len(svc.Spec.Selector) > 0 && !SelectsNothing(svc.Spec.Selector) {
 		return svc.Spec.Selector
 	}
 	var saved map[string]string
@@ -186,15 +193,23 @@ func Hash(ports []corev1.ServicePort) string {
 	}))
 }
 
+// HashWithNodePorts is Hash for a Service on which a change of the node ports may wait. change can be nil.
+func HashWithNodePorts(ports []corev1.ServicePort, change *v1alpha2.NodePortChange) string {
+	if change == nil {
+		return Hash(ports)
+	}
+	sum := sha256.Sum256([]byte(Hash(ports) + change.ID()))
+	return hex.EncodeToString(sum[:16])
+}
+
 // ManifestHash identifies the ports in the latest manifest, whether or not they await approval. The signatures of a Service name this
 // hash.
-//
-//guard:i6
 func ManifestHash(svc *corev1.Service) string {
+	ports := svc.Spec.Ports
 	if waiting := WaitingPorts(svc); waiting != nil {
-		return Hash(waiting.WithDefaults())
+		ports = waiting.WithDefaults()
 	}
-	return Hash(svc.Spec.Ports)
+	return HashWithNodePorts(ports, WaitingNodePorts(svc))
 }
 
 // WaitingPorts returns the ports of the manifest if the Service has others, or nil.

@@ -1,0 +1,60 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package verification
+
+import (
+	"cmp"
+
+	"github.com/countersign/countersign/api/v1alpha2"
+	"github.com/countersign/countersign/internal/rollout/effect"
+	"github.com/countersign/countersign/internal/rollout/world"
+	"github.com/countersign/countersign/internal/workload/endpoints"
+)
+
+// The ledger covers the Pods behind the Services that the operator has routed. These checks begin with what people approved instead, so
+// they also notice what the operator has failed to route or to repair. They only report, and so cannot cause an outage.
+
+// findServiceThatLeadsElsewhere reports a name of the active revision that leads to anything but its Pods, or is nil.
+func (v *State) findServiceThatLeadsElsewhere() *effect.Wait {
+	active := v.status.Active
+	for i := range v.in.Services {
+		svc := &v.in.Services[i]
+		elsewhere := v.in.WhereElseLeads(svc)
+		wasPromotedElsewhere := svc.ReservedFor != "" && svc.ReservedFor != v.in.Release.Name // Stage serving warns of that.
+		if !active.Reserves(svc.Name) || elsewhere == "" || wasPromotedElsewhere {
+			continue
+		}
+		isBeingRepaired := active.Routes(svc.Name) || v1alpha2.HasService(active.ServicesToReclaim, svc.Name)
+		if isBeingRepaired && svc.ForeignEndpoints == "" && v.in.DeniedWrite == "" {
+			continue
+		}
+		v.out.WakeBy(v.in.Now.Add(world.PollInterval)) // no watch reports the endpoints of others
+		return effect.LeadsElsewhere(v.in.Release.Namespace, svc, elsewhere)
+	}
+	return nil
+}
+
+// findWrongImage reports a serving Pod that has the labels of the active revision, but other images, or is nil.
+func (v *State) findWrongImage() *effect.Wait {
+	active := v.status.Active
+	if active == nil || v.activeRevisionIsLost() {
+		return nil
+	}
+	approved := &v.in.StoredRevision(active.Digest).Revision
+	for _, instance := range v.in.InstancesOf(&active.RevisionStatus) {
+		workload := instance.Slot.Workload
+		for _, pod := range instance.Pods {
+			if !pod.IsServing() || pod.ContentHash != cmp.Or(v.activeContent[workload], active.Label()) {
+				continue
+			}
+			if container := endpoints.WrongImage(approved, workload, pod.Images); container != "" {
+				const problem = "Pod %s gets traffic, but its container %s does not run the approved image"
+				return effect.NewWait(v1alpha2.ReasonForeignEndpoints, problem, pod.Name, container).
+					Advise("If the operator does not replace it, find out what changes the Pods: kubectl describe pod %s -n %s",
+						pod.Name, v.in.Release.Namespace)
+			}
+		}
+	}
+	return nil
+}
