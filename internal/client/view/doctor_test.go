@@ -9,6 +9,7 @@ import (
 	"unicode/utf8"
 
 	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/countersign/countersign/api/v1alpha2"
@@ -25,10 +26,13 @@ func troubledGate(nameLength int) *Gate {
 		Policies: []approval.Policy{{
 			Name: name, Rules: []approval.Rule{{Groups: []string{name}}}, BreakGlass: &approval.BreakGlass{Groups: []string{name}},
 		}},
-		Releases:  []v1alpha2.Release{{}},
-		Endpoints: []Endpoints{{Release: name, Foreign: []ForeignEndpoint{{Service: name, Slice: name}}}},
-		Others:    &Others{Namespace: name, Names: []string{name, name}},
-		Records:   RecordStore{Size: 80, Limit: 100},
+		Releases: []v1alpha2.Release{{}},
+		Endpoints: []Endpoints{{
+			Release:  &v1alpha2.Release{ObjectMeta: metav1.ObjectMeta{Name: name}},
+			Services: map[string]*corev1.Service{name: {ObjectMeta: metav1.ObjectMeta{Name: name}}},
+		}},
+		Others:  &Others{Namespace: name, Names: []string{name, name}},
+		Records: RecordStore{Size: 80, Limit: 100},
 	}
 }
 

@@ -4,6 +4,20 @@
 package view
 
 import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+	discoveryv1 "k8s.io/api/discovery/v1"
+	"k8s.io/apimachinery/pkg/labels"
+	"k8s.io/apimachinery/pkg/util/sets"
+	"k8s.io/utils/ptr"
+
+	"github.com/countersign/countersign/api/v1alpha2"
+	"github.com/countersign/countersign/internal/revision"
+	"github.com/countersign/countersign/internal/revision/imageref"
 	"github.com/countersign/countersign/internal/text/wording"
 	"github.com/countersign/countersign/internal/workload/endpoints"
 )
@@ -11,39 +25,198 @@ import (
 // GuardEndpoints covers the Pods behind the Services of a Release.
 const GuardEndpoints = "endpoints"
 
-// Endpoints is the result of comparing the endpoints of a Release's Services with its status.
+// Endpoints has what doctor follows from the approved revision outward: name, Service, EndpointSlice, address, Pod and image.
 type Endpoints struct {
-	Release string
-	// Services is the number of compared Services.
-	Services int
-	Findings []endpoints.Finding
-	Foreign  []ForeignEndpoint
-	// Unread says why the comparison is incomplete, or is empty.
+	Release *v1alpha2.Release
+	// Revisions are the stored revisions of the status, by their digest.
+	Revisions map[string]*revision.Stored
+	// Services has an entry for each of the ProtectedNames that has been read. The entry is nil if the Service does not exist.
+	Services map[string]*corev1.Service
+	// Slices are those of the Services, by the name of the Service.
+	Slices map[string][]discoveryv1.EndpointSlice
+	// Pods have the routing labels of the Release, and have not ended.
+	Pods []corev1.Pod
+	// Unread says why these objects are incomplete, or is empty.
 	Unread string
 }
 
-// ForeignEndpoint is an address behind a routed Service that belongs to no Pod with the Release's routing labels.
-type ForeignEndpoint struct{ Service, Slice, Address string }
+// EndpointProblem is a way in which a Service may reach unapproved code.
+type EndpointProblem struct {
+	// State is StateFail or StateWarn.
+	State   string
+	Problem string
+	// Inspect is the kind and the name of the object to look at, as kubectl takes them.
+	Inspect string
+}
+
+// ProtectedNames returns the sorted names of the Services that may reach only approved code. It does not rely on what the operator
+// has routed.
+func (e *Endpoints) ProtectedNames() []string {
+	active := e.Release.Status.Active
+	if active == nil {
+		return nil
+	}
+	names := sets.New(active.ListedServices...).Union(sets.KeySet(active.PromotedPorts()))
+	if approved := e.Revisions[active.Digest]; approved != nil {
+		names.Insert(v1alpha2.ServiceNames(approved.Spec.Services)...)
+	}
+	return sets.List(names)
+}
+
+// Problems returns what is wrong with the Services that have been read.
+func (e *Endpoints) Problems() (problems []EndpointProblem) {
+	for _, name := range slices.Sorted(maps.Keys(e.Services)) {
+		svc := e.Services[name]
+		if svc == nil {
+			continue
+		}
+		if problem := e.inspectService(svc); problem != nil {
+			problems = append(problems, *problem)
+			continue
+		}
+		for _, slice := range e.Slices[name] {
+			if problem := e.inspectSlice(name, &slice); problem != nil {
+				problems = append(problems, *problem)
+			}
+		}
+	}
+	for _, finding := range e.unapprovedPods() {
+		problem := EndpointProblem{StateFail, finding.String(), "pod " + finding.Pod.Name}
+		if finding.IsUncertain {
+			problem.State = StateWarn
+		}
+		problems = append(problems, problem)
+	}
+	return problems
+}
+
+func (e *Endpoints) inspectService(svc *corev1.Service) *EndpointProblem {
+	problem := EndpointProblem{State: StateFail, Inspect: "service " + svc.Name}
+	switch release := svc.Spec.Selector[v1alpha2.ReleaseLabel]; {
+	case svc.Spec.Type == corev1.ServiceTypeExternalName:
+		problem.Problem = fmt.Sprintf("Service %s leads to the external name %s", svc.Name, svc.Spec.ExternalName)
+	case release == "":
+		problem.Problem = fmt.Sprintf("Service %s is not routed by the operator, so other Pods can get its traffic", svc.Name)
+	case release != e.Release.Name:
+		problem.State = StateWarn
+		problem.Problem = fmt.Sprintf("Service %s selects the Pods of Release %s", svc.Name, release)
+	default:
+		return nil
+	}
+	return &problem
+}
+
+// inspectSlice returns the first problem among the addresses that can get traffic. It ignores targetRef, which the author of a slice can
+// set to any Pod.
+func (e *Endpoints) inspectSlice(service string, slice *discoveryv1.EndpointSlice) *EndpointProblem {
+	for _, endpoint := range slice.Endpoints {
+		if !ptr.Deref(endpoint.Conditions.Ready, true) && !ptr.Deref(endpoint.Conditions.Serving, true) {
+			continue
+		}
+		for _, address := range endpoint.Addresses {
+			pod := e.podAt(e.Services[service], address)
+			if pod == nil {
+				problem := fmt.Sprintf("Service %s has endpoint %s, which is not one of its Pods", service, address)
+				return &EndpointProblem{StateFail, problem, "endpointslice " + slice.Name}
+			}
+			if problem := e.inspectImages(service, pod); problem != nil {
+				return problem
+			}
+		}
+	}
+	return nil
+}
+
+// podAt returns the Pod with an address if the Service selects it, or has selected it until the last switch.
+func (e *Endpoints) podAt(svc *corev1.Service, address string) *corev1.Pod {
+	status := &e.Release.Status
+	for i := range e.Pods {
+		pod := &e.Pods[i]
+		isSelected := labels.ValidatedSetSelector(svc.Spec.Selector).Matches(labels.Set(pod.Labels))
+		if slices.Contains(pod.Status.PodIPs, corev1.PodIP{IP: address}) && (isSelected || status.Switch.InFlight()) {
+			return pod
+		}
+	}
+	return nil
+}
+
+// inspectImages compares the spec of a Pod with the revisions that may serve.
+func (e *Endpoints) inspectImages(service string, pod *corev1.Pod) *EndpointProblem {
+	status := &e.Release.Status
+	workload := v1alpha2.SlotOf(v1alpha2.Deployment, pod.Labels).Workload
+	images := map[string]string{}
+	for _, c := range slices.Concat(pod.Spec.InitContainers, pod.Spec.Containers) {
+		images[c.Name] = c.Image
+	}
+	runs := func(digest string) bool {
+		stored := e.Revisions[digest]
+		return stored != nil && stored.Workload(workload) != nil && endpoints.WrongImage(&stored.Revision, workload, images) == ""
+	}
+	cand := cmp.Or(status.Candidate, &v1alpha2.CandidateStatus{})
+	startedEarly := slices.Contains(cand.StartedWorkloads, workload) && runs(cand.Digest)
+	if runs(status.Active.Digest) || startedEarly || e.Revisions[status.Active.Digest] == nil {
+		return nil
+	}
+
+	isUpdating := slices.ContainsFunc(status.InPlaceWorkloads, func(entry v1alpha2.InPlaceStatus) bool {
+		return entry.Name == workload && !entry.UpToDate
+	})
+	overlaps := e.Services[service].Spec.Selector[v1alpha2.RoutableLabel] != ""
+	isChanging := isUpdating || overlaps || status.Switch.InFlight() || pod.DeletionTimestamp != nil
+	problem := EndpointProblem{State: StateFail, Inspect: "pod " + pod.Name}
+	problem.Problem = fmt.Sprintf("Service %s reaches Pod %s, which lacks the image digests of the active revision", service, pod.Name)
+	switch {
+	case isChanging && slices.ContainsFunc(status.PromotedRevisions(), func(r *v1alpha2.RevisionStatus) bool { return runs(r.Digest) }):
+		return nil
+	case isChanging:
+		problem.State = StateWarn
+		problem.Problem += ". It may belong to a revision that is being replaced"
+	}
+	return &problem
+}
+
+// unapprovedPods makes the same comparison as the operator, which also finds a Pod before it is ready.
+func (e *Endpoints) unapprovedPods() []endpoints.Finding {
+	var services []endpoints.Service
+	for _, name := range slices.Sorted(maps.Keys(e.Services)) {
+		if svc := e.Services[name]; svc != nil && svc.Labels[v1alpha2.ReleaseLabel] == e.Release.Name {
+			epoch := v1alpha2.ParseNumber(svc.Annotations[v1alpha2.EpochAnnotation])
+			services = append(services, endpoints.Service{Name: name, Selector: svc.Spec.Selector, Epoch: epoch})
+		}
+	}
+	var pods []endpoints.Pod
+	for _, pod := range e.Pods {
+		slot := v1alpha2.SlotOf(v1alpha2.Deployment, pod.Labels)
+		pods = append(pods, endpoints.Pod{Name: pod.Name, Slot: slot, ContentHash: v1alpha2.ContentHashOf(pod.Labels)})
+	}
+	return endpoints.Verify(&e.Release.Status, services, pods)
+}
 
 func (c *Checkup) checkEndpoints(namespace string, e Endpoints) {
-	for _, finding := range e.Findings {
-		state := StateFail
-		if finding.IsUncertain {
-			state = StateWarn
-		}
-		c.addFinding(GuardEndpoints, state, "Release %s: %s", e.Release, finding)
-		c.advise("inspect the Pod", "kubectl describe pod "+finding.Pod.Name+" -n "+namespace)
+	release := e.Release.Name
+	problems := e.Problems()
+	for _, problem := range problems {
+		c.addFinding(GuardEndpoints, problem.State, "Release %s: %s", release, problem.Problem)
+		c.advise("inspect it", "kubectl describe "+problem.Inspect+" -n "+namespace)
 	}
-	for _, foreign := range e.Foreign {
-		c.addFinding(GuardEndpoints, StateFail, "Release %s: Service %s has endpoint %s, which is not a Pod of the Release",
-			e.Release, foreign.Service, foreign.Address)
-		c.advise("find out what added the endpoint", "kubectl describe endpointslice "+foreign.Slice+" -n "+namespace)
+	if e.Unread != "" {
+		c.addFinding(GuardEndpoints, StateWarn, "Release %s: %s", release, e.Unread)
+		return
 	}
-	switch {
-	case e.Unread != "":
-		c.addFinding(GuardEndpoints, StateWarn, "Release %s: %s", e.Release, e.Unread)
-	case e.Services > 0 && len(e.Findings)+len(e.Foreign) == 0:
-		c.addFinding(GuardEndpoints, StatePass, "Release %s: no unapproved endpoint in %s",
-			e.Release, wording.Plural(e.Services, "Service"))
+	if len(problems) > 0 || len(e.Services) == 0 {
+		return
 	}
+
+	approved := e.Revisions[e.Release.Status.Active.Digest]
+	if approved == nil {
+		c.addFinding(GuardEndpoints, StateWarn, "Release %s: its images cannot be verified, because the active revision is not stored", release)
+		return
+	}
+	if tag := imageref.UnresolvedTag(approved.ResolvedSpec(), approved.Images); tag != "" {
+		c.addFinding(GuardEndpoints, StateWarn, "Release %s: image %s was promoted without a digest, so its tag can move. "+
+			"The next release pins it", release, tag)
+		return
+	}
+	c.addFinding(GuardEndpoints, StatePass, "Release %s: no unapproved endpoint in Service %s",
+		release, wording.Few(slices.Sorted(maps.Keys(e.Services)), 8))
 }
