@@ -121,7 +121,7 @@ func TestARollbackReclaimsServices(t *testing.T) {
 		"the name of a missing Service is reserved": func(t *testing.T) {
 			w := adminDeleted(t)
 			w.rollBack()
-			if w.rel.Status.Active.PromotedPorts()["admin"] == "" {
+			if !w.rel.Status.Active.Reserves("admin") {
 				t.Error("the name is not reserved")
 			}
 			w.addService("admin")

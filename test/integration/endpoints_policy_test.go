@@ -61,9 +61,9 @@ func endpointsStage(t *testing.T) *stage {
 	all(stamp(email("dev")), set("spec.services", []any{
 		map[string]any{"name": "shop"}, map[string]any{"name": "admin", "previewName": "admin-next"}}))(o)
 	s.put(t, "dev", o)
-	s.put(t, "dev", object(t, ownService("again", "")))
-	s.put(t, "operator", object(t, transform(indexText("shop", "shop", "shop-preview", "admin", "admin-next", "dropped", "dropped-preview", "again", "gone", "early"),
-		set("promoted", fieldsOf{"again": "shop", "gone": "shop"}))))
+	s.put(t, "dev", object(t, ownService("again", selectsNothing)))
+	s.put(t, "operator", object(t, transform(indexText("shop", "shop", "shop-preview", "admin", "admin-next", "dropped", "dropped-preview", "again", "gone", "freed", "early"),
+		all(set("promoted", fieldsOf{"again": "shop", "gone": "shop"}), set("returned", fieldsOf{"freed": "shop"})))))
 	for name, service := range map[string]string{"shop-1": "shop", "shop-preview-1": "shop-preview"} {
 		s.put(t, "endpointslice-controller", object(t, byController(name, service, "shop")))
 	}
@@ -178,16 +178,28 @@ func endpointsRules() []rule {
 		refused: []attempt{
 			{what: "created again with a selector", who: "dev", create: ownService("gone", "selector: {app: side}"), not: []string{"create with generateName"}},
 			{what: "created again as an ExternalName", who: "dev", create: ownService("gone", "type: ExternalName, externalName: side.example"), not: []string{"create with generateName"}},
-			{what: "created again with an owner", who: "dev", create: transform(ownService("gone", ""), set("metadata.ownerReferences", owners)), not: []string{"create with generateName"}},
+			{what: "created again with an owner", who: "dev", create: transform(ownService("gone", selectsNothing), set("metadata.ownerReferences", owners)), not: []string{"create with generateName"}},
+			{what: "created again without a selector", row: "sec/1003", who: "dev", create: ownService("gone", ""), not: []string{"create with generateName"}},
+			{what: "created again with the color none alone", who: "dev", create: ownService("gone", "selector: {countersign.dev/color: none}"), not: []string{"create with generateName"}},
 			{what: "a selector, before the operator has routed the new Service", who: "dev", on: "services/again", change: set("spec.selector", fieldsOf{"app": "side"})},
 		},
 		admitted: []attempt{
-			{what: "created again without a selector", who: "dev", create: ownService("gone", "")},
+			{what: "created again with the selector that the webhook writes", who: "dev", create: ownService("gone", selectsNothing)},
+			{what: "a returned Service with its own selector", who: "dev", create: ownService("freed", "selector: {app: side}")},
+			{what: "a returned Service as an ExternalName", who: "dev", create: ownService("freed", "type: ExternalName, externalName: side.example")},
 			{what: "created before the first promotion", who: "dev", create: ownService("early", "selector: {app: shop}")},
 			{what: "another port for the new Service", who: "dev", on: "services/again", change: first("spec.ports", "name", "web")},
 			{what: "routed by the operator", who: "operator", on: "services/again",
 				change: all(label("countersign.dev/release", "shop"), annotate("countersign.dev/epoch", "2"), routeTo("blue"))},
 		},
+	}, {
+		policy: foreignPolicy, row: "sec/1002",
+		says: " cannot be larger than 64 KiB",
+		refused: []attempt{
+			{what: "a returned Service", who: "dev", create: transform(ownService("freed", ""), padding), not: []string{"create with generateName"}},
+			{what: "a reserved Service that grows", who: "dev", on: "services/again", change: padding},
+		},
+		admitted: []attempt{{what: "another Service", who: "dev", create: transform(ownService("large", ""), padding)}},
 	}, {
 		policy: selectorPolicy, row: "sec/18",
 		says: " cannot select the Pods of a Release ",
@@ -238,3 +250,8 @@ func TestTerminatingSlicePolicy(t *testing.T) {
 		}
 	}
 }
+
+// selectsNothing is the selector that the webhook gives a Service with a reserved name.
+const selectsNothing = "selector: {countersign.dev/release: shop, countersign.dev/color: none}"
+
+var padding = annotate("example.com/padding", strings.Repeat("x", 70000))

@@ -149,7 +149,10 @@ func TestPortsNeedApproval(t *testing.T) {
 
 	inGit := s.serviceInGit(t)
 	_, err := services.Update(framework.Context(), inGit, metav1.UpdateOptions{})
-	framework.ExpectDenied(t, "sec/263 a manifest without the node port", err, "cannot change or remove a node port")
+	framework.Must(t, err)
+	if spec := s.serviceNamed(t, shopName).Spec; spec.Type != corev1.ServiceTypeNodePort || spec.Ports[0].NodePort == 0 {
+		t.Errorf("sec/263 a manifest without the node port has freed it: %+v", spec)
+	}
 	set("spec.type", "NodePort")(inGit)
 	if _, err := services.Update(framework.Context(), inGit, metav1.UpdateOptions{}); err != nil {
 		t.Fatalf("replace: %v", err)

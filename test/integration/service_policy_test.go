@@ -295,7 +295,6 @@ func epochRules() []rule {
 			{what: "the same epoch while the Release label is removed", who: "operator", on: "services/shop",
 				change: all(routeTo("green"), label("countersign.dev/release", ""), label("countersign.dev/role", ""), epoch(""))},
 			{what: "the first switch without a new epoch", who: "operator", on: "services/unrouted", change: routeTo("blue")},
-			{what: "a routed Service orphaned with its own selector", who: "operator", on: "services/shop", change: all(orphan, ownSelector)},
 			{what: "its own selector while it is owned", who: "operator", on: "services/unrouted", change: ownSelector},
 			{what: "no color without a new epoch", who: "operator", on: "services/shop", change: routeTo("none")},
 		},
@@ -306,6 +305,7 @@ func epochRules() []rule {
 			{what: "a preview Service", who: "operator", on: "services/preview", change: routeTo("blue")},
 			{what: "a key of the manifest", who: "operator", on: "services/shop", change: set("spec.selector.app", "shop")},
 			{what: "an unrouted Service orphaned with its own selector", who: "operator", on: "services/unrouted", change: all(orphan, ownSelector)},
+			{what: "a routed Service orphaned with its own selector", who: "operator", on: "services/shop", change: all(orphan, ownSelector)},
 			{what: "the first switch", who: "operator", on: "services/unrouted", change: all(routeTo("blue"), epoch("1"))},
 		},
 	}, {

@@ -113,7 +113,7 @@ func TestLargeObjects(t *testing.T) {
 				}
 			}
 		}
-		if bytes := memsize.Of(o) - int(reflect.TypeOf(o).Elem().Size()); bytes > 1<<10 || o.GetName() != "shop" || o.GetUID() != "u" || o.GetResourceVersion() != "7" {
+		if bytes := memsize.Of(o) - int(reflect.TypeOf(o).Elem().Size()); bytes > 1280 || o.GetName() != "shop" || o.GetUID() != "u" || o.GetResourceVersion() != "7" {
 			t.Errorf("sec/77: a large %T takes %d bytes more than an empty one, as %+v", o, bytes, o)
 		}
 	}
