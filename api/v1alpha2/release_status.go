@@ -703,6 +703,9 @@ type CandidateStatus struct {
 	// image that was imported into the node has no digest.
 	// +optional
 	Images []string `json:"images,omitempty"`
+	// pinJobFailed is true once a Job has failed to resolve the tags of this candidate. The candidate then gets its digest without
+	// waiting for these Jobs, but only break-glass can promote it while images lacks a tag.
+	PinJobFailed bool `json:"pinJobFailed,omitempty" status:"internal"`
 	// overwrittenTemplateHash is the hash of the foreign template that the operator last overwrote
 	// in the candidate's Deployment. Unset while the Deployment has the template of the
 	// candidate.

@@ -53,7 +53,7 @@ type model struct {
 	tickets ticketServer
 	// shown is what each source shows.
 	shown map[string]mirror.Pods
-	// pulls gives the Job of package pin its result. If it is nil, the node reports no digest for such a Pod.
+	// pulls gives the Job of package pin its result. If it is nil, the Job of a workload fails, and the image of a check is imported.
 	pulls func(job *world.Job, pod corev1.PodSpec)
 	// named returns the template for an image.
 	named    func(image string) corev1.PodTemplateSpec

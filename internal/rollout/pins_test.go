@@ -23,10 +23,13 @@ func (w *model) createPinJob(a effect.CreatePinJob) bool {
 	}
 	w.version++
 	job := &world.Job{Name: a.Name, UID: fmt.Sprint("job-", w.version), ResourceVersion: "1", CreationTime: w.now, OnlyPins: true}
-	if w.pulls == nil {
-		reportsNoDigest(job, a.Pod)
-	} else {
+	switch {
+	case w.pulls != nil:
 		w.pulls(job, a.Pod)
+	case a.Pod.Containers[0].Name == "app":
+		reportsNoDigest(job, a.Pod)
+	default:
+		reportsImported(job, a.Pod)
 	}
 	w.jobs[a.Name] = job
 	return true
@@ -42,6 +45,13 @@ func reportsDigests(job *world.Job, pod corev1.PodSpec) {
 	reportsNoDigest(job, pod)
 	for _, c := range pod.Containers {
 		job.Images[c.Name] = *inRegistry(c.Image, "c")
+	}
+}
+
+func reportsImported(job *world.Job, pod corev1.PodSpec) {
+	reportsNoDigest(job, pod)
+	for _, c := range pod.Containers {
+		job.Images[c.Name] = "sha256:" + strings.Repeat("c", 64)
 	}
 }
 

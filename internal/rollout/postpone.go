@@ -145,6 +145,7 @@ func withoutProgress(c v1alpha2.CandidateStatus) v1alpha2.CandidateStatus {
 	c.TemplateHash = ""
 	c.ObservedGeneration = 0
 	c.Provenance = nil
+	c.PinJobFailed = false // The operator deletes the failed Job only after a write of the status.
 	c.Size = ""
 	c.KeepsFullSize = false
 	c.ProgressTime = nil

@@ -27,7 +27,7 @@ func isPin(o client.Object) bool {
 }
 
 // pullImages gives each such Job a Pod that has ended, and deletes the Pods of the Jobs that are gone. In one of three simulations,
-// the container runtime reports no digest for these Pods.
+// half of these Pods are evicted before they report their images.
 func (s *sim) pullImages() {
 	jobs := live(s, kindJob, func(j *batchv1.Job) bool { return isPin(j) })
 	for _, pod := range s.server.shelves[kindPod].sorted(isPin) {
@@ -54,9 +54,14 @@ func (s *sim) endPinPod(j *batchv1.Job) {
 
 	pod = created.DeepCopyObject().(*corev1.Pod)
 	pod.Status.Phase = corev1.PodFailed
+	isEvicted := !s.parts.tags.reportsUnstarted && s.parts.tags.chance(500)
 	for _, c := range pod.Spec.Containers {
 		status := corev1.ContainerStatus{Name: c.Name}
-		if s.parts.tags.reportsUnstarted && !imported(c.Image) {
+		switch {
+		case isEvicted:
+		case imported(c.Image):
+			status.ImageID = s.stored(c.Image)
+		default:
 			status.ImageID = repositoryOf(c.Image) + "@" + s.stored(c.Image)
 			s.seen.add("tags pinned without a start")
 		}

@@ -18,7 +18,7 @@ type tags struct {
 	part
 	// moved is the number of times that each tag was moved.
 	moved map[string]int
-	// reportsUnstarted is true if the container runtime reports the digest of a container that could not start.
+	// reportsUnstarted is true if each Pod of package pin reports its images.
 	reportsUnstarted bool
 }
 

@@ -105,7 +105,8 @@ func isIndependent(action effect.Action) bool {
 		return action.Kind == effect.Pod || action.Kind == effect.ServiceAccount || action.Kind == effect.PersistentVolumeClaim
 	case effect.AlignSelector, effect.DisownFields, effect.StoreRevision, effect.RestoreOriginal, effect.Scale, effect.Restart,
 		effect.RotateSecret, effect.ApplyInPlace, effect.ShowPods, effect.RunOnce, effect.NarrowBudget, effect.InheritMetadata,
-		effect.EndDeferral, effect.TerminatePod, effect.UnroutePod, effect.TakeBackService, effect.ChangeNodePorts, effect.SetPodRole:
+		effect.EndDeferral, effect.TerminatePod, effect.UnroutePod, effect.TakeBackService, effect.ChangeNodePorts, effect.SetPodRole,
+		effect.CreatePinJob:
 		return true
 	}
 	return false

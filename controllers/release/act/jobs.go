@@ -7,12 +7,14 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
 
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -94,7 +96,19 @@ func (a *Actor) createPinJob(ctx context.Context, rel *v1alpha2.Release, c effec
 			Template:       corev1.PodTemplateSpec{ObjectMeta: metav1.ObjectMeta{Labels: podLabels}, Spec: *c.Pod.DeepCopy()},
 		},
 	}
-	return a.createWithInheritedLabels(ctx, rel, job)
+	err = a.createWithInheritedLabels(ctx, rel, job)
+	if apierrors.IsAlreadyExists(err) && a.isForeignJob(ctx, rel, c.Name) {
+		// The cache never shows that Job. As a denial, it appears in the status, and does not stop the later actions.
+		return apierrors.NewForbidden(batchv1.Resource("jobs"), c.Name, errors.New("another Job has this name, so delete that Job"))
+	}
+	return err
+}
+
+func (a *Actor) isForeignJob(ctx context.Context, rel *v1alpha2.Release, name string) bool {
+	var job batchv1.Job
+	err := a.Live.Get(ctx, client.ObjectKey{Namespace: rel.Namespace, Name: name}, &job)
+	isTooLarge := apierrors.IsRequestEntityTooLargeError(err) // the operator creates no large Job
+	return isTooLarge || (err == nil && job.Labels[v1alpha2.ReleaseLabel] != rel.Name)
 }
 
 // createWithInheritedLabels creates a Job, and adds those labels of the Release for which admission does not change its spec.

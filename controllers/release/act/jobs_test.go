@@ -14,6 +14,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 
 	"github.com/countersign/countersign/api/v1alpha2"
+	"github.com/countersign/countersign/controllers/release/act"
 	"github.com/countersign/countersign/internal/rollout/effect"
 	"github.com/countersign/countersign/internal/rollout/jobrun"
 	"github.com/countersign/countersign/internal/rollout/world"
@@ -175,6 +176,16 @@ func TestAManualRunHasOnlyTheMetadataOfItsJobTemplate(t *testing.T) {
 	if job := get[batchv1.Job](c, "run"); len(job.Labels)+len(job.Spec.Template.Labels) > 0 || job.Annotations["options"] != "" {
 		t.Errorf("it is %+v", job)
 	}
+}
+
+func TestAJobWithTheNameOfAPinJobStopsNoOtherAction(t *testing.T) {
+	c := newCluster(t, &batchv1.Job{ObjectMeta: service("pin").ObjectMeta})
+	check := createJob()
+	err := c.carry(release(), effect.CreatePinJob{Name: "pin"}, check)
+	if !act.IsDenied(err) {
+		t.Errorf("the error is %v, want a denial", err)
+	}
+	get[batchv1.Job](c, check.Name)
 }
 
 func TestAPinPodInheritsLabelsWithoutBeingSelected(t *testing.T) {

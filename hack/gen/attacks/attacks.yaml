@@ -575,9 +575,9 @@ rules:
   - id: sec/88
     attacker: registry
     attack: moves the tag of an image after its approval, so that new Pods run another image
-    outcome: the operator writes the digest of each tag into the Deployment before people can vote
+    outcome: the operator pins each tag to its digest, and approvals promote no candidate with a tag that it could not resolve
     defense: internal/rollout
-    residual: images that were imported into the nodes, and images of checks' Jobs
+    residual: images that were imported into the nodes, and a promotion by break-glass
   - id: sec/103
     attacker: developer
     attack: changes an annotation or label that an active Pod reads through the downward API

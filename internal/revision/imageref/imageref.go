@@ -88,7 +88,7 @@ func TaggedVolumes(pod corev1.PodSpec) (tagged []corev1.Volume) {
 // Pin adds the digest to an image. imageID is the image that a Pod reports. An image that was
 // imported into the node stays the same, because no registry knows its digest.
 func Pin(image, imageID string) string {
-	running := Parse(strings.TrimPrefix(imageID, "docker-pullable://"))
+	running := parseID(imageID)
 	isImported := strings.HasPrefix(running.Name, "docker.io/library/import-") // the name that kind load gives an image
 	if running.Digest == "" || isImported {
 		return image
@@ -96,14 +96,19 @@ func Pin(image, imageID string) string {
 	return image + "@" + running.Digest
 }
 
+func parseID(imageID string) Image { return Parse(strings.TrimPrefix(imageID, "docker-pullable://")) }
+
 // PinAll returns the images of some containers with their digests. imageIDs has the images that a Pod reports, by
-// the name of the container. The result is nil if one of these containers has not started yet.
+// the name of the container. The result is nil if one of these containers has not started yet, or reports a digest that is unusable.
+// Such an image is in a registry, so it must not pass for an imported one.
 func PinAll(tagged []corev1.Container, imageIDs map[string]string) (images []string) {
 	for _, c := range tagged {
-		if imageIDs[c.Name] == "" {
+		id := imageIDs[c.Name]
+		hasUnusableDigest := strings.Contains(id, "@") && parseID(id).Digest == ""
+		if id == "" || hasUnusableDigest {
 			return nil
 		}
-		if image := Pin(c.Image, imageIDs[c.Name]); !slices.Contains(images, image) {
+		if image := Pin(c.Image, id); !slices.Contains(images, image) {
 			images = append(images, image)
 		}
 	}

@@ -31,6 +31,18 @@ func TestPin(t *testing.T) {
 	}
 }
 
+func TestAnUnusableDigestDoesNotPassForAnImportedImage(t *testing.T) {
+	containers := []corev1.Container{{Name: "app", Image: "app:v2"}}
+	for name, id := range map[string]string{
+		"another algorithm":              "registry.example.com/app@sha512:" + strings.Repeat("ab", 64),
+		"a name that the cache shortens": "registry.example.com/a…p@sha256:" + strings.Repeat("ab", 32),
+	} {
+		if got := imageref.PinAll(containers, map[string]string{"app": id}); got != nil {
+			t.Errorf("%s: the images are %q", name, got)
+		}
+	}
+}
+
 func TestUsePinned(t *testing.T) {
 	digest := "@sha256:" + strings.Repeat("0", 64)
 	template := corev1.PodTemplateSpec{Spec: corev1.PodSpec{

@@ -57,9 +57,8 @@ func (c *State) deployToIdleColor() {
 		c.pinWhileWaiting()
 		return
 	}
-	tags := c.readPins()
-	c.pinTags(tags)
-	if tags.state == pinsPending || c.tagThatNeedsDigest() != "" {
+	c.pinTags()
+	if c.awaitsFirstPinJobs() || c.tagThatNeedsDigest() != "" {
 		c.Status.ProgressTime = nil
 		return
 	}
@@ -151,7 +150,7 @@ func (c *State) writeTemplates(environment world.Environment) {
 	previous := c.serving.Previous
 	c.replacesPrevious = previous != nil && previous.Color == c.Status.Color
 
-	if len(c.Status.Images) == 0 {
+	if len(c.unresolvedTagsOfColor()) > 0 {
 		tagsAreResolved := c.resolveTags(environment)
 		if !tagsAreResolved {
 			return
@@ -192,9 +191,7 @@ func (c *State) renumberIfRestoreFailed(environment world.Environment, wasRestor
 		return false
 	}
 
-	c.renumberCandidate()
-	c.Status.Digest = ""
-	c.Status.TemplateHash = ""
+	c.withdrawDigest()
 	c.Status.OverwrittenTemplateHash = ""
 	c.out.RecordWarningEvent(effect.EventCandidateDetected, fmt.Sprintf(
 		"The candidate needs new approvals, because the Pod template of its Deployment in %s has changed, "+

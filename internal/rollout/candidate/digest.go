@@ -35,9 +35,8 @@ func (c *State) refreshDigest() {
 		c.renumberCandidate()
 		c.out.RecordWarningEvent(effect.EventCandidateDetected,
 			"The candidate needs new approvals, because a CheckTemplate, a Service or a Deployment changed")
-		if c.unresolvedTag() != "" { // A CheckTemplate has a new tag.
+		if len(c.unresolvedTags(c.in.Spec)) > 0 { // For example, a CheckTemplate has a new tag.
 			cand.Digest = ""
-			cand.Images = nil
 			cand.TemplateHash = ""
 			return
 		}
@@ -69,7 +68,9 @@ func (c *State) mayComputeDigest(environment world.Environment) bool {
 		return false
 	case c.IsReinstating(): // It keeps the digest that people have approved.
 		return false
-	case c.awaitsPins() || c.containerWithLostDigest(environment) != "":
+	case c.awaitsFirstPinJobs() || c.containerWithLostDigest(environment) != "":
+		return false
+	case c.Status.Digest == "" && c.tagThatNeedsDigest() != "":
 		return false
 	case len(c.faults) > 0 || c.serving.Output().FirstWait(effect.Blocker) != nil:
 		return false
@@ -85,6 +86,13 @@ func (c *State) renumberCandidate() {
 	c.Status.RevisionNumber = c.revisionNumber
 	c.Status.ReadyTime = nil
 	c.Status.TestTime = nil
+}
+
+// withdrawDigest renumbers the candidate, and leaves it without a digest until refreshDigest computes the next one.
+func (c *State) withdrawDigest() {
+	c.renumberCandidate()
+	c.Status.Digest = ""
+	c.Status.TemplateHash = ""
 }
 
 // revisionContent returns the candidate as people wrote it, with the images that its tags stand for.

@@ -126,7 +126,7 @@ func (c *State) keepImagesOfRollbackTarget() {
 	if len(images) == 0 {
 		return
 	}
-	c.Status.Images = images
+	c.Status.Images = imageref.Merge(images, c.Status.Images) // That revision can have unresolved tags.
 	c.out.Warn("The spec equals the previous revision, so it keeps that revision's image digests, even if a tag has moved").
 		Advise("To deploy a newer image, use a new tag or its digest")
 }
@@ -165,11 +165,6 @@ func (c *State) pinAttestedImages() {
 // resolveTags starts one Pod of the candidate, and stores the image digests that this Pod runs. It returns false
 // until that Pod runs. The operator asks no registry, so it needs no credentials.
 func (c *State) resolveTags(environment world.Environment) (areResolved bool) {
-	hasTags := func(d *world.Instance) bool { return len(imageref.TaggedContainers(c.writtenTemplate(d).Spec)) > 0 }
-	if !environment.Any(hasTags) {
-		return true
-	}
-
 	// The first Pod has a revision hash of its own, so its Deployment does not count as that of the candidate.
 	firstPodHash := c.Status.RevisionHash + v1alpha2.FirstPodSuffix
 	if !environment.Runs(firstPodHash) || !environment.WantsPods() {
@@ -181,7 +176,7 @@ func (c *State) resolveTags(environment world.Environment) (areResolved bool) {
 		return cmp.Or(first, &world.Pod{}).Images
 	})
 	if isComplete {
-		c.Status.Images = c.in.PinAttested(pinned)
+		c.addImages(pinned)
 		c.Status.ProgressTime = c.in.TimestampPtr() // The pinned images replace all Pods, so the deadline begins again.
 	}
 	return isComplete
@@ -192,14 +187,15 @@ func (c *State) resolveTags(environment world.Environment) (areResolved bool) {
 //
 //guard:i1
 func (c *State) inheritImages() {
-	if c.Status.Digest != "" || len(c.Status.Images) > 0 {
+	if c.Status.Digest != "" || len(c.unresolvedTagsOfColor()) == 0 {
 		return
 	}
-	c.Status.Images, _ = c.pinEnvironment(func(deployment *world.Instance) map[string]string {
+	images, _ := c.pinEnvironment(func(deployment *world.Instance) map[string]string {
 		imageByContainer := map[string]string{}
 		for _, container := range slices.Concat(deployment.Template.Spec.InitContainers, deployment.Template.Spec.Containers) {
 			imageByContainer[container.Name] = container.Image
 		}
 		return imageByContainer
 	})
+	c.addImages(images)
 }

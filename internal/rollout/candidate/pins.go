@@ -7,6 +7,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -23,79 +24,124 @@ import (
 	"github.com/countersign/countersign/internal/text/wording"
 )
 
-// Before people vote, the Jobs of package pin show which images the tags of a candidate stand for. A cluster can deny their Pods,
-// and a container runtime can report no digest for them. The operator then continues without these Jobs:
+// Before people vote, the Jobs of package pin show which images the tags of a candidate stand for. A tag is resolved when
+// status.candidate.images lists it: with its digest, or without one if a node has reported that the image was imported.
 //
-//	the Pods of the candidate start  the tags of the color           the other tags
-//	before the approval              a first Pod resolves them       stay, with a warning
-//	after it, by previewReplicas 0   people have to add the digests  stay, with a warning
-//	after it, by a policy            people have to add the digests  people have to add the digests
+// A Job can fail: the cluster denies its Pod, or somebody deletes or evicts it. A first Pod then resolves the tags of the color,
+// and the operator retries the Job for all other tags. Approvals promote no candidate with an unresolved tag. It still gets a digest,
+// because a break-glass request has to name one. But where nothing may start before the approval, it gets none (tagThatNeedsDigest).
 
 // pinPodDelay is how long Kubernetes may fail to create or to schedule the Pod of such a Job. A ServiceAccount can arrive late.
 const pinPodDelay = 15 * time.Second
 
-// pinState is how far the Jobs have got.
-type pinState int
-
+// These are the limits of the time between two tries of a Job.
 const (
-	pinsNotNeeded pinState = iota
-	pinsPending
-	pinsResolved
-	pinsFailed
-	// leftToFirstPod means that the color already runs a Pod of the application that resolves the tags.
-	leftToFirstPod
+	minPinRetryDelay = 30 * time.Second
+	maxPinRetryDelay = 10 * time.Minute
 )
 
-// pins is what the Jobs show.
-type pins struct {
-	state pinState
-	// images has each tag with its digest, in the state pinsResolved.
-	images []string
-	// pending are the Jobs without a result, in the state pinsPending.
-	pending []effect.CreatePinJob
-	// failure says why the Jobs show no digests, in the state pinsFailed. It continues a sentence.
-	failure string
-	// jobNames are those of all Jobs that the result depends on.
-	jobNames []string
+const adviceToAddDigest = "Add the digest, as in NAME@sha256:<64 hex digits>"
+
+// pinJob is the Job for one Pod of package pin.
+type pinJob struct {
+	write effect.CreatePinJob
+	// stored is nil until the Job exists.
+	stored *world.Job
+	// names also has the earlier Jobs for this Pod, whose sizes Kubernetes has rejected.
+	names []string
+	// images are the tags that the Job has resolved. If there are none and it has not failed, it is missing or still runs.
+	images    []string
+	hasFailed bool
 }
 
-// needsPins reports whether the candidate has tags, and people cannot vote on it yet.
-func (c *State) needsPins() bool {
-	isUnresolved := c.matchesSpec() && c.Status.Digest == "" && len(c.Status.Images) == 0
-	return isUnresolved && len(imageref.MovingTags(c.in.Spec, nil)) > 0
+// unresolvedTags returns the tags of a spec that the images of the candidate lack.
+func (c *State) unresolvedTags(spec resolved.Spec) []string {
+	isImported := func(tag string) bool { return slices.Contains(c.Status.Images, tag) }
+	return slices.DeleteFunc(imageref.MovingTags(spec, c.Status.Images), isImported)
 }
 
-// awaitsPins reports whether the digest of the candidate has to wait for the Jobs.
+// unresolvedTagsOfColor returns those that a first Pod can resolve.
+func (c *State) unresolvedTagsOfColor() []string {
+	return c.unresolvedTags(resolved.Spec{Workloads: c.in.Spec.BlueGreen()})
+}
+
+// awaitsFirstPinJobs reports whether the candidate gets no Deployment and no digest yet, because its Jobs have neither ended nor failed.
 //
 //guard:i1
-func (c *State) awaitsPins() bool {
-	switch c.readPins().state {
-	case pinsPending, pinsResolved:
-		return true
-	case pinsFailed, leftToFirstPod:
-		return c.tagThatNeedsDigest() != ""
+func (c *State) awaitsFirstPinJobs() bool {
+	return c.matchesSpec() && c.Status.Digest == "" && !c.Status.PinJobFailed && len(c.unresolvedTags(c.in.Spec)) > 0
+}
+
+// HasUnresolvedTag reports whether approvals cannot promote the candidate, because a failed Job has left a tag unresolved.
+// A candidate that got its digest from version 0.4.0 has no PinJobFailed, so that an upgrade invalidates no approval.
+func (c *State) HasUnresolvedTag() bool {
+	return c.matchesSpec() && c.Status.PinJobFailed && !c.IsReinstating() && len(c.unresolvedTags(c.in.Spec)) > 0
+}
+
+// needsPinJobs reports whether the candidate waits for the first try of its Jobs, or for a retry.
+func (c *State) needsPinJobs() bool {
+	return c.awaitsFirstPinJobs() || (c.HasUnresolvedTag() && !c.mustKeepDigest())
+}
+
+// isLeftToFirstPod reports whether a Pod of package pin needs no retry, because a first Pod resolves its remaining tags.
+func (c *State) isLeftToFirstPod(pod corev1.PodSpec) bool {
+	ofColor := c.unresolvedTagsOfColor()
+	others := slices.DeleteFunc(c.unresolvedTags(c.in.Spec), func(tag string) bool { return slices.Contains(ofColor, tag) })
+	return c.Status.PinJobFailed && !c.in.StartsAfterApproval() && !pullsAny(pod, others)
+}
+
+func pullsAny(pod corev1.PodSpec, tags []string) bool {
+	return slices.ContainsFunc(pod.Containers, func(c corev1.Container) bool { return slices.Contains(tags, c.Image) })
+}
+
+// mustKeepDigest reports whether a new digest would end a break-glass request or a veto.
+func (c *State) mustKeepDigest() bool {
+	if c.Status.Digest == "" {
+		return false
 	}
-	return false
+	requests := approval.SelectBreakGlass(c.in.Policies, c.in.ApprovalSubject(c.Status), c.in.BreakGlassRequests, c.in.Now)
+	return requests.Use != nil || requests.Alone != nil || c.MayBeVetoed()
 }
 
-// NeedsPinJob reports whether the candidate still depends on a Job.
+// NeedsPinJob reports whether the candidate still depends on a Job. To retry a failed Job, stage retention deletes it, and
+// runPinJobs creates it again.
 func (c *State) NeedsPinJob(name string) bool {
-	return slices.Contains(c.readPins().jobNames, name) && c.Status.Halted == nil
+	return slices.ContainsFunc(c.readPinJobs(), func(job pinJob) bool {
+		isDueForRetry := job.hasFailed && job.stored != nil && c.in.HasPassed(c.retryTime(job.stored))
+		return slices.Contains(job.names, name) && c.Status.Halted == nil && !isDueForRetry
+	})
 }
 
-// WaitForPins says that the candidate waits for the Jobs, or is nil.
-func (c *State) WaitForPins() *effect.Wait {
-	result := c.readPins()
-	if result.state != pinsPending || !c.MayChangeIdleColor() {
+// retryTime doubles the delay with each try. The Jobs of a candidate start after 0, 30, 60, 120 and 240 seconds, for example.
+func (c *State) retryTime(job *world.Job) time.Time {
+	delay := job.CreationTime.Sub(c.Status.StartTime.Time)
+	return job.CreationTime.Add(min(max(delay, minPinRetryDelay), maxPinRetryDelay))
+}
+
+// WaitForFirstPinJobs says that the candidate waits for the first try of its Jobs, or is nil.
+func (c *State) WaitForFirstPinJobs() *effect.Wait {
+	if !c.awaitsFirstPinJobs() || !c.MayChangeIdleColor() {
 		return nil
 	}
-	return effect.WaitFor("a node to pull the images").UnlessTroubled(c.pinTroubleSuffix(result.pending))
+	return effect.WaitFor("a node to pull the images").UnlessTroubled(pinTroubleSuffix(c.readPinJobs()))
 }
 
-func (c *State) pinTroubleSuffix(pending []effect.CreatePinJob) string {
-	for _, write := range pending {
-		if job := c.in.JobNamed(write.Name); job != nil && job.Trouble != "" {
-			return ": " + text.Clip(job.Trouble, 384)
+// WaitForUnresolvedTag describes HasUnresolvedTag. It does not name the failure of the last Job, because each retry would then
+// change the status twice.
+func (c *State) WaitForUnresolvedTag() *effect.Wait {
+	const problem = "a node to report the digest of image %s (add the digest to the image, or find the cause: %s)"
+	return effect.WaitFor(problem, c.unresolvedTags(c.in.Spec)[0], c.describePinJobsCommand()).By(v1alpha2.ActorAuthors).
+		Advise("The Job that resolves the tag has lost its Pod, or gets none. The operator retries it. Approvals count only afterward")
+}
+
+func (c *State) describePinJobsCommand() string {
+	return fmt.Sprintf("kubectl describe jobs,pods -l %s -n %s", v1alpha2.PinLabel, c.in.Release.Namespace)
+}
+
+func pinTroubleSuffix(jobs []pinJob) string {
+	for _, job := range jobs {
+		if job.stored != nil && job.images == nil && job.stored.Trouble != "" {
+			return ": " + text.Clip(job.stored.Trouble, 384)
 		}
 	}
 	return ""
@@ -104,21 +150,48 @@ func (c *State) pinTroubleSuffix(pending []effect.CreatePinJob) string {
 // pinTags runs the Jobs, and gives the tags of the candidate the digests that they show.
 //
 //guard:i21
-func (c *State) pinTags(result pins) {
-	if result.state == pinsPending {
-		c.runPinJobs(result.pending)
-		return
+func (c *State) pinTags() {
+	jobs := c.readPinJobs()
+	if slices.ContainsFunc(jobs, func(job pinJob) bool { return job.hasFailed }) {
+		c.Status.PinJobFailed = true
 	}
-	if len(result.images) > 0 {
-		c.Status.Images = c.in.PinAttested(result.images)
+	isUnfinished := slices.ContainsFunc(jobs, func(job pinJob) bool { return job.images == nil })
+	if !isUnfinished || c.Status.PinJobFailed { // Each earlier result would cost a write of the status.
+		c.addImagesOfPinJobs(jobs)
 	}
+	c.runPinJobs()
+	if !c.awaitsFirstPinJobs() {
+		c.reportMovingTags()
+	}
+}
 
-	if tag := c.tagThatNeedsDigest(); tag != "" {
-		c.out.Block(v1alpha2.ReasonRequirementNotMet, "The operator cannot pin image %s before the approval%s", tag, result.failure).
-			Advise("Add the digest, as in NAME@sha256:<64 hex digits>")
+// addImagesOfPinJobs also withdraws the digest of the candidate, if it does not cover the new images.
+func (c *State) addImagesOfPinJobs(jobs []pinJob) {
+	var images []string
+	for _, job := range jobs {
+		images = append(images, job.images...)
+	}
+	if len(images) == 0 {
 		return
 	}
-	c.warnOfMovingTag()
+	c.addImages(images)
+	if c.Status.Digest != "" {
+		c.withdrawDigest()
+		c.out.RecordEvent(effect.EventCandidateDetected, fmt.Sprintf(
+			"The operator prepares revision %d, because a node has now reported the digest for an image tag. "+
+				"Earlier votes do not count, because they did not cover that digest",
+			c.Status.RevisionNumber))
+	}
+}
+
+// addImages resolves more tags. A tag that is already resolved stays as it is, and an attested digest has priority.
+func (c *State) addImages(images []string) {
+	unresolved := c.unresolvedTags(c.in.Spec)
+	images = slices.DeleteFunc(c.in.PinAttested(images), func(image string) bool {
+		tag, _, _ := strings.Cut(image, "@")
+		return !slices.Contains(unresolved, tag)
+	})
+	c.Status.Images = imageref.Merge(c.Status.Images, images)
 }
 
 // pinWhileWaiting runs the Jobs while the candidate waits for the rest of its apply or for an observation. They run no code, and
@@ -129,18 +202,20 @@ func (c *State) pinWhileWaiting() {
 	}
 	switch {
 	case c.WaitsForRestOfApply(): // The Jobs stay for the candidate of the next write.
-		c.runPinJobs(c.readPins().pending)
+		c.runPinJobs()
 	case c.serving.KeepsPrevious():
-		c.pinTags(c.readPins())
+		c.pinTags()
 	}
 }
 
-// tagThatNeedsDigest returns a tag without a digest that no Pod of the application may resolve, or is empty.
+// tagThatNeedsDigest returns a tag without a digest that no Pod of the application may resolve, or is empty. An imported image is
+// no exception here.
 //
 //guard:i21
 func (c *State) tagThatNeedsDigest() string {
 	var spec resolved.Spec
 	switch {
+	case c.IsReinstating():
 	case approval.RequiresApprovalBeforeStart(c.in.Policies) != "":
 		spec = c.in.Spec
 	case c.in.StartsAfterApproval():
@@ -152,119 +227,96 @@ func (c *State) tagThatNeedsDigest() string {
 	return ""
 }
 
-// warnOfMovingTag leaves out an image that was imported into the node, because it has no digest that people could write.
-func (c *State) warnOfMovingTag() {
-	if tag := c.unresolvedTag(); tag != "" && c.Status.Digest != "" {
-		c.out.Warn("The tag of image %s can move after the approval, because no node has reported its digest", tag).
-			Advise("Add the digest, as in NAME@sha256:<64 hex digits>")
+// reportMovingTags blocks a candidate that can get no digest, and warns of an unresolved tag that does not prevent the promotion.
+func (c *State) reportMovingTags() {
+	const cannotPin = "The operator cannot pin image %s before the approval, because the node reports no digest for it"
+	unresolved := c.unresolvedTags(c.in.Spec)
+	tag := c.tagThatNeedsDigest()
+	switch {
+	case slices.Contains(unresolved, tag):
+		c.out.Block(v1alpha2.ReasonRequirementNotMet, cannotPin+", or its Job gets no Pod", tag).
+			Advise("%s, or find the cause: %s", adviceToAddDigest, c.describePinJobsCommand())
+	case tag != "":
+		c.out.Block(v1alpha2.ReasonRequirementNotMet, cannotPin, tag).Advise(adviceToAddDigest)
+	case len(unresolved) > 0 && c.Status.Digest != "" && !c.needsPinJobs():
+		c.out.Warn("The tag of image %s can move after the approval, because no node has reported its digest", unresolved[0]).
+			Advise(adviceToAddDigest)
 	}
 }
 
-// unresolvedTag returns a tag of the spec that the images of the candidate lack, or is empty.
-func (c *State) unresolvedTag() string {
-	for _, tag := range imageref.MovingTags(c.in.Spec, c.Status.Images) {
-		if !slices.Contains(c.Status.Images, tag) {
-			return tag
-		}
-	}
-	return ""
-}
-
-// runPinJobs creates the missing Jobs. If a node cannot pull an image, it halts the candidate at the progress deadline.
-func (c *State) runPinJobs(pending []effect.CreatePinJob) {
+// runPinJobs creates the missing Jobs. If a node cannot pull an image on the first try, it halts the candidate at the progress deadline.
+func (c *State) runPinJobs() {
 	seconds := c.in.Spec.Written.ProgressDeadlineSeconds
-	for _, write := range pending {
-		job := c.in.JobNamed(write.Name)
-		if job == nil {
-			if !c.in.NotInIndex { // until then, a policy can deny the Pod as one that belongs to no Release
-				c.out.Do(write)
+	jobs := c.readPinJobs()
+	for _, job := range jobs {
+		switch {
+		case job.stored == nil:
+			// Until the ReleaseIndex lists the Release, a policy can deny the Pod as one that belongs to no Release.
+			if !c.in.NotInIndex && !c.isLeftToFirstPod(job.write.Pod) {
+				c.out.Do(job.write)
 			}
-			continue
-		}
-
-		deadline := c.in.DeadlineAfter(job.CreationTime, seconds)
-		c.out.WakeBy(job.CreationTime.Add(pinPodDelay))
-		c.out.WakeBy(deadline)
-		if seconds > 0 && c.in.HasPassed(deadline) {
-			problem := fmt.Sprintf("No node has pulled the images of the candidate within %s%s",
-				wording.Seconds(seconds), c.pinTroubleSuffix(pending))
-			c.haltCandidate(v1alpha2.ReasonProgressDeadlineExceeded, text.Sentences(problem, c.howToRetry()))
-			return
+		case job.hasFailed:
+			c.out.WakeBy(c.retryTime(job.stored))
+		case job.images == nil:
+			deadline := c.in.DeadlineAfter(job.stored.CreationTime, seconds)
+			c.out.WakeBy(job.stored.CreationTime.Add(pinPodDelay))
+			c.out.WakeBy(deadline)
+			if seconds > 0 && c.in.HasPassed(deadline) && c.awaitsFirstPinJobs() {
+				problem := fmt.Sprintf("No node has pulled the images of the candidate within %s%s",
+					wording.Seconds(seconds), pinTroubleSuffix(jobs))
+				c.haltCandidate(v1alpha2.ReasonProgressDeadlineExceeded, text.Sentences(problem, c.howToRetry()))
+				return
+			}
 		}
 	}
 }
 
-// readPins reads the Jobs. If Kubernetes rejects a Pod, another Job tries the next size.
+// readPinJobs reads the Jobs for the unresolved tags. If Kubernetes rejects a Pod, another Job tries the next size.
 //
 //guard:i1
-func (c *State) readPins() (result pins) {
-	if !c.needsPins() {
-		return pins{state: pinsNotNeeded}
+func (c *State) readPinJobs() (jobs []pinJob) {
+	if !c.needsPinJobs() {
+		return nil
 	}
-	runsFirstPod := func(d *world.Instance) bool { return d.RevisionHash == c.Status.RevisionHash+v1alpha2.FirstPodSuffix }
-	if c.environment().Any(runsFirstPod) && !c.in.StartsAfterApproval() {
-		return pins{state: leftToFirstPod}
-	}
-
+	tags := c.unresolvedTags(c.in.Spec)
 	for _, pod := range pin.Pods(c.in.Spec) {
-		var write effect.CreatePinJob
-		var job *world.Job
+		if !pullsAny(pod.Spec, tags) {
+			continue
+		}
+		var job pinJob
 		for _, sized := range pin.Sizes(pod.Spec) {
-			write = c.newPinJob(sized)
-			write.Original = *pod.Original
-			job = c.in.JobNamed(write.Name)
-			result.jobNames = append(result.jobNames, write.Name)
-			if job == nil || !job.CannotCreatePod {
+			job.write = c.newPinJob(sized)
+			job.write.Original = *pod.Original
+			job.stored = c.in.JobNamed(job.write.Name)
+			job.names = append(job.names, job.write.Name)
+			if job.stored == nil || !job.stored.CannotCreatePod {
 				break
 			}
 		}
-
-		images, failure := c.judgePinJob(job, pod.Spec)
-		if failure != "" {
-			result.failure = failure
-		} else if images == nil {
-			result.pending = append(result.pending, write)
-		}
-		result.images = imageref.Merge(result.images, images)
+		job.images, job.hasFailed = c.judgePinJob(job.stored, pod.Spec)
+		jobs = append(jobs, job)
 	}
-
-	switch {
-	case result.failure != "":
-		return pins{state: pinsFailed, failure: result.failure, jobNames: result.jobNames}
-	case len(result.pending) > 0:
-		return pins{state: pinsPending, pending: result.pending, jobNames: result.jobNames}
-	}
-	return pins{state: pinsResolved, images: result.images, jobNames: result.jobNames}
+	return jobs
 }
 
-// judgePinJob returns the images of a Pod with their digests, or why its Job will not show them. Both are empty while the Job is
-// missing or runs. A failure continues a sentence.
+// judgePinJob returns the images that the Pod of a Job reports, or whether it will report none. A Pod that has ended without a report
+// proves nothing, because users can delete it, or have it evicted.
 //
 //guard:i1
-func (c *State) judgePinJob(job *world.Job, pod corev1.PodSpec) (images []string, failure string) {
-	if job == nil && c.in.DeniedWrite != "" {
-		return nil, ": " + c.in.DeniedWrite
-	}
+func (c *State) judgePinJob(job *world.Job, pod corev1.PodSpec) (images []string, hasFailed bool) {
 	if job == nil {
-		return nil, ""
+		return nil, c.in.DeniedWrite != ""
 	}
-
+	if job.Foreign || !job.OnlyPins {
+		return nil, true
+	}
 	images = imageref.PinAll(pod.Containers, job.Images)
-	lacksDigest := func(image string) bool { return !imageref.Parse(image).HasDigest }
-	hasNoPod := job.CannotCreatePod || job.Unschedulable
-	switch {
-	case job.Foreign || !job.OnlyPins:
-		return nil, ", because Job " + job.Name + " does not belong to this Release"
-	case images != nil && !slices.ContainsFunc(images, lacksDigest):
-		return images, ""
-	case images != nil || (job.Done && job.PodHasEnded):
-		return nil, ", because the node reports no digest for it"
-	case job.Done && job.Images == nil && c.in.HasPassed(job.CreationTime.Add(pinPodDelay)):
-		return nil, ", because Job " + job.Name + " has lost its Pod"
-	case hasNoPod && c.in.HasPassed(job.CreationTime.Add(pinPodDelay)):
-		return nil, fmt.Sprintf(", because Job %s gets no Pod (kubectl describe job %[1]s -n %s)", job.Name, c.in.Release.Namespace)
+	if images != nil {
+		return images, false
 	}
-	return nil, ""
+	hasLostPod := job.Done && job.Images == nil
+	lacksPod := hasLostPod || job.CannotCreatePod || job.Unschedulable
+	return nil, (job.Done && job.PodHasEnded) || (lacksPod && c.in.HasPassed(job.CreationTime.Add(pinPodDelay)))
 }
 
 // newPinJob names a Job after its Pod and the number of the candidate. So each new candidate asks the registry again, but the

@@ -50,7 +50,7 @@ func StopIfUnapproved(c State, gateIsClosed bool) State {
 
 	stored := c.in.Release.Status.Candidate
 	switch {
-	case cand.Digest == "": // Voting is not open yet.
+	case cand.Digest == "" || c.HasUnresolvedTag(): // Voting is not open yet.
 	case stored == nil || stored.Digest != cand.Digest:
 		message := fmt.Sprintf("Revision %d (%s) needs approval. Its Pods and checks start afterwards",
 			cand.RevisionNumber, wording.ShortDigest(cand.Digest))

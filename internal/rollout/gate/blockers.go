@@ -99,7 +99,9 @@ func (g *State) waitForPreparation() *effect.Wait {
 	cand := g.candidate.Status
 	switch {
 	case !g.candidateIsPrepared():
-		return cmp.Or(g.candidate.WaitBeforeDeploying(), g.candidate.WaitForPins(), g.waitForDeployment())
+		return cmp.Or(g.candidate.WaitBeforeDeploying(), g.candidate.WaitForFirstPinJobs(), g.waitForDeployment())
+	case g.AwaitsImageDigests():
+		return g.candidate.WaitForUnresolvedTag()
 	case !g.in.CopiesAreUsable(cand.Config):
 		return effect.WaitFor("the ConfigMap and Secret snapshots").Briefly()
 	case g.in.StoredRevision(cand.Digest) == nil:

@@ -257,7 +257,7 @@ func (g *State) PromotionReason() v1alpha2.SwitchReason {
 		if !g.candidate.MayBeVetoed() {
 			return v1alpha2.SwitchReinstate
 		}
-	case g.Verdict.Outcome == approval.Approved && !g.awaitsBreakGlassReview():
+	case g.Verdict.Outcome == approval.Approved && !g.awaitsBreakGlassReview() && !g.candidate.HasUnresolvedTag():
 		return v1alpha2.SwitchPromote
 	case g.BreakGlass != nil && g.Verdict.BreakGlassHelps() && g.hasRoomForReview():
 		return v1alpha2.SwitchBreakGlass

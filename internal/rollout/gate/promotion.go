@@ -62,6 +62,11 @@ func (g *State) candidateIsPrepared() bool {
 //guard:i6
 func (g *State) awaitsAttestations() bool { return g.in.Attestations.Unread > 0 && !g.bypassesVotes() }
 
+// AwaitsImageDigests reports whether an unresolved tag blocks the candidate. Break-glass gets only a warning.
+func (g *State) AwaitsImageDigests() bool {
+	return g.candidate.HasUnresolvedTag() && !g.bypassesVotes()
+}
+
 // bypassesVotes reports whether break-glass or a reinstatement allows the promotion.
 //
 //guard:i1

@@ -213,6 +213,8 @@ func (r *report) phaseOfCandidate(cand *v1alpha2.CandidateStatus) v1alpha2.Phase
 		return v1alpha2.PhasePaused
 	case r.candidate.GateIsOpenForJob || r.candidate.JobRuns():
 		return v1alpha2.PhaseRunningJobs
+	case r.gate.AwaitsImageDigests():
+		return v1alpha2.PhasePreparing // approvals would be for a digest that is about to change
 	case r.candidate.IsRunningJobs():
 		return v1alpha2.PhaseAwaitingApproval // the gate has closed between two Jobs
 	case r.candidate.WaitsForApprovalToStart() && cand.Digest != "" && !r.gate.MayStart() && r.firstBlocker() == nil:
