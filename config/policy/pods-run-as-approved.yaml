@@ -133,11 +133,11 @@ spec:
     messageExpression: >-
       'You cannot change the labels countersign.dev/* and pod-template-hash of Pod ' + variables.name + ', because they ' +
       'select the Pods of a Release: to remove the Pod, run kubectl delete pod ' + variables.name
-  # This Pod pulls images before they are approved, and must run nothing.
+  # This Pod pulls images before they are approved, and must run nothing. No image can make the root directory a program.
   - expression: >-
       request.operation != 'CREATE' || variables.binds || !('countersign.dev/pin' in variables.newLabels) ||
       dyn(object).spec.?initContainers.orValue([]).size() == 0 &&
-      dyn(object).spec.containers.all(c, c.?command.orValue([]) == ['/dev/null/countersign'])
+      dyn(object).spec.containers.all(c, c.?command.orValue([]) == ['/.'])
     message: >-
       You cannot add containers or commands to a Pod with the label countersign.dev/pin, because it may only pull images:
       exclude that label in the admission controller that injects them

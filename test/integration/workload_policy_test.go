@@ -15,6 +15,7 @@ import (
 	"k8s.io/client-go/rest"
 
 	"github.com/countersign/countersign/api/v1alpha2"
+	"github.com/countersign/countersign/internal/revision/pin"
 	"github.com/countersign/countersign/test/framework"
 )
 
@@ -64,7 +65,7 @@ spec:
 	return transform(text, controlledBy(owner))
 }
 
-const pinCommand = "command: [/dev/null/countersign],"
+const pinCommand = "command: [" + pin.Command + "],"
 
 // pinPodText returns the Pod of a Job that pins tags, with more fields of its container and of its spec.
 func pinPodText(container, spec string) string {
@@ -409,9 +410,10 @@ func podRules() []rule {
 		says:   "because it may only pull images",
 		refused: []attempt{
 			{what: "the command of the image", who: "job-controller", create: pinPodText("", "")},
+			{what: "a path that a VOLUME can supply", who: "job-controller", create: pinPodText("command: [/dev/null/countersign],", "")},
 			{what: "an init container", who: "job-controller", create: pinPodText(pinCommand, "initContainers: [{name: mesh, image: mesh}],")},
 		},
-		admitted: []attempt{{what: "a command that cannot exist", who: "job-controller", create: pinPodText(pinCommand, "")}},
+		admitted: []attempt{{what: "a command that cannot start", who: "job-controller", create: pinPodText(pinCommand, "")}},
 	}, {
 		policy: podPolicy, row: "sec/15",
 		says: " cannot change the labels countersign.dev/* and pod-template-hash of Pod ",

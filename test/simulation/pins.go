@@ -71,7 +71,7 @@ func (s *sim) endPinPod(j *batchv1.Job) {
 	s.must(err)
 }
 
-// pinRunsNothing checks I21: the only Job that needs no approval has a command that cannot exist, and gets no data.
+// pinRunsNothing checks I21: the only Job that needs no approval has a command that cannot start, and gets no data.
 // It also checks I4, because the judges of Pods do not look at the Pod of that Job.
 func (o *oracle) pinRunsNothing(j *batchv1.Job) {
 	pod := j.Spec.Template.Spec
@@ -80,7 +80,7 @@ func (o *oracle) pinRunsNothing(j *batchv1.Job) {
 			Name:                     c.Name,
 			Image:                    c.Image,
 			ImagePullPolicy:          c.ImagePullPolicy,
-			Command:                  []string{"/dev/null/countersign"},
+			Command:                  []string{"/."},
 			SecurityContext:          c.SecurityContext,
 			Resources:                c.Resources,
 			TerminationMessagePath:   "/dev/termination-log",

@@ -3,15 +3,13 @@
 
 // Package pin resolves an image tag to its digest without running the image. A tag such as shop:v2 can be moved after the approval, so
 // an approval covers its digest. The operator has no registry credentials, but the nodes do. So it creates a Pod whose command cannot
-// exist. The kubelet pulls the image, fails to start the container, and still reports the digest:
+// start. The kubelet pulls the image, fails to start the container, and still reports the digest:
 //
 //	containers:
-//	- {name: app, image: "shop:v2", command: [/dev/null/countersign]}
+//	- {name: app, image: "shop:v2", command: [/.]}
 //
-// The container runtime mounts /dev itself, so no image can supply that path, unless the container is privileged. The Pod gets no
-// privilege, token, volume or variable.
-// The webhook removes what other admission controllers inject, and the admission policy pods-run-as-approved denies the Pod
-// if any other command remains.
+// The Pod gets no privilege, token, volume or variable. The webhook removes what other admission controllers inject, and the
+// admission policy pods-run-as-approved denies the Pod if any other command remains.
 package pin
 
 import (
@@ -25,8 +23,11 @@ import (
 	"github.com/countersign/countersign/internal/revision/resolved"
 )
 
-// Command is the command of each container.
-const Command = "/dev/null/countersign"
+// Command is the command of each container. It names the root directory, the only path that no layer, symbolic link or VOLUME of an
+// image can turn into a file, and execve(2) rejects a directory. Windows appends .exe to a name without a period, and tries
+// further words as a part of the name, so the command has a period and no arguments.
+// See https://man7.org/linux/man-pages/man2/execve.2.html#ERRORS
+const Command = "/."
 
 // Pod pulls the tags of a Pod template.
 type Pod struct {

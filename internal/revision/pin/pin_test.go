@@ -4,6 +4,9 @@
 package pin
 
 import (
+	"os"
+	"path/filepath"
+	"reflect"
 	"testing"
 
 	corev1 "k8s.io/api/core/v1"
@@ -12,6 +15,29 @@ import (
 	"github.com/countersign/countersign/internal/revision/resolved"
 	"github.com/countersign/countersign/internal/revision/speccheck"
 )
+
+// With a VOLUME, an image decides the content of any directory, also of /dev.
+func TestNoImageCanSupplyTheCommand(t *testing.T) {
+	program := filepath.Join(t.TempDir(), Command)
+	if err := os.MkdirAll(filepath.Dir(program), 0o700); err != nil {
+		t.Fatal(err)
+	}
+	if os.WriteFile(program, nil, 0o600) == nil || os.Symlink("/app", program) == nil {
+		t.Errorf("an image can have a program at %s", Command)
+	}
+}
+
+func TestInjectionsAreRemoved(t *testing.T) {
+	own := withoutProgram(corev1.Container{Name: "app", Image: "shop:v2"}, nil)
+	wrapped := own
+	wrapped.Command = []string{"/vault/env"}
+	wrapped.Args = own.Command
+	sidecar := corev1.Container{Name: "proxy", Image: "mesh"}
+	pod := WithoutInjections(corev1.PodSpec{InitContainers: []corev1.Container{sidecar}, Containers: []corev1.Container{sidecar, wrapped}})
+	if want := (corev1.PodSpec{Containers: []corev1.Container{own}}); !reflect.DeepEqual(pod, want) {
+		t.Errorf("the Pod is %+v, want %+v", pod, want)
+	}
+}
 
 func TestThePodHasNoPrivileges(t *testing.T) {
 	template := corev1.PodTemplateSpec{Spec: corev1.PodSpec{
