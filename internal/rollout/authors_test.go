@@ -54,6 +54,26 @@ func container(image string, args ...string) func(*corev1.Container) {
 	}
 }
 
+func TestTheWriterOfASecondWorkloadIsAnAuthor(t *testing.T) {
+	for name, withSecond := range map[string]func(*model){"blue/green": withAPI, "in place": withInPlaceAPI} {
+		t.Run(name, func(t *testing.T) {
+			w := stable(t, withSecond)
+			w.editWorkload("api", "v2")
+			w.observe() // The model signs the change for dev.
+			changes := w.parts.changes[v1alpha2.ConfigRef{Kind: v1alpha2.Deployment, Name: "api"}]
+			changes[len(changes)-1].Authors = []string{"bob"}
+			w.run()
+			w.pass(time.Minute)
+			w.wantsAuthors("bob")
+
+			w.approve("bob")
+			w.run()
+			w.wants(v1alpha2.PhaseAwaitingApproval)
+			w.promoteBy("carol")
+		})
+	}
+}
+
 // Only bob and carol can approve in these scenarios.
 func TestAChangeReturnsWithItsAuthors(t *testing.T) {
 	withdrawn := func(t *testing.T, user string, args ...string) *model {
