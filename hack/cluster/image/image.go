@@ -36,6 +36,8 @@ type Image struct {
 	Ref    string
 	Env    []string
 	Labels map[string]string
+	// Volumes are the paths of VOLUME instructions.
+	Volumes map[string]struct{}
 }
 
 // buildFlags make a build reproducible on every machine. The Dockerfile uses the same flags.
@@ -129,6 +131,7 @@ func (i Image) build(arch string, layers ...v1.Layer) (v1.Image, error) {
 	file.Config.Entrypoint = []string{"/app"}
 	file.Config.Env = i.Env
 	file.Config.Labels = i.Labels
+	file.Config.Volumes = i.Volumes
 	file.Config.User = "65532:65532"
 	return mutate.ConfigFile(img, file)
 }
