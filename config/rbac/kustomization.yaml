@@ -12,3 +12,4 @@ resources:
 - probe.yaml
 - people.yaml
 - owners.yaml
+- policy-deletions.yaml

@@ -102,6 +102,10 @@ rules:
   resources: [configmaps]
   resourceNames: [countersign-trusted-keys]
   verbs: [get, update]
+- apiGroups: [""]
+  resources: [configmaps]
+  resourceNames: [countersign-policy-deletions]
+  verbs: [get, patch]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding

@@ -5,6 +5,7 @@ package audit
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"slices"
 	"strings"
@@ -18,7 +19,9 @@ import (
 	"github.com/countersign/countersign/internal/rollout/world"
 	"github.com/countersign/countersign/internal/server/bucket"
 	"github.com/countersign/countersign/internal/server/scope"
+	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/types"
 	toolscache "k8s.io/client-go/tools/cache"
 	"sigs.k8s.io/controller-runtime/pkg/cache"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -48,6 +51,8 @@ type Keeper struct {
 	Gate func() world.SelfTest
 	// Verifier verifies who changed a policy.
 	Verifier *receipt.Verifier
+	// Deletions is receipt.PolicyDeletionsConfigMap, which says who deleted a policy.
+	Deletions client.ObjectKey
 	// People says which users are people.
 	People identity.Rule
 	// Bucket may be nil.
@@ -75,6 +80,8 @@ type Keeper struct {
 type policyChange struct {
 	name   string
 	policy *v1alpha2.ApprovalPolicy
+	// deletedUID is empty if the operator has missed the deletion.
+	deletedUID types.UID
 }
 
 // NeedLeaderElection returns true.
@@ -137,8 +144,11 @@ func (k *Keeper) watchPolicies(ctx context.Context) error {
 			return
 		}
 		change := policyChange{name: name.Name}
+		policy, isPolicy := o.(*v1alpha2.ApprovalPolicy)
 		if exists {
-			change.policy, _ = o.(*v1alpha2.ApprovalPolicy)
+			change.policy = policy
+		} else if isPolicy {
+			change.deletedUID = policy.UID
 		}
 		k.mu.Lock()
 		defer k.mu.Unlock()
@@ -182,28 +192,57 @@ func (k *Keeper) appendIfChanged(ctx context.Context, r *record.Record) error {
 }
 
 // recordPolicyIfChanged records a policy with the authors of all changes since its last record. There are several changes if no
-// operator ran in between. The webhook cannot sign a deletion, because no object remains, so that person is always unknown.
+// operator ran in between.
 //
 //guard:i22
 func (k *Keeper) recordPolicyIfChanged(ctx context.Context, change policyChange) error {
 	r := newControlRecord(record.Control{Kind: record.ControlPolicy, Name: change.name})
+	p := change.policy
+	if p == nil {
+		return k.recordPolicyDeletion(ctx, r, change)
+	}
+	r.Control.Policy = &p.Spec
 	var authors []string
-	if p := change.policy; p != nil {
-		r.Control.Policy = &p.Spec
-		for _, c := range k.Verifier.ConfigChanges(k.Chain.Cluster, receipt.PolicyKind, p, record.PolicyVersion(p)) {
-			hash, _, _ := strings.Cut(c.Hash, "/")
-			if hash == k.Chain.latestOf(policyPrefix+change.name).state {
-				authors = nil // the last record has this spec, so only later changes count
-				continue
-			}
-			authors = append(authors, c.Authors...)
-			if len(c.Authors) == 0 {
-				authors = append(authors, "") // a write that the webhook did not see
-			}
+	for _, c := range k.Verifier.ConfigChanges(k.Chain.Cluster, receipt.PolicyKind, p, record.PolicyVersion(p)) {
+		hash, _, _ := strings.Cut(c.Hash, "/")
+		if hash == k.Chain.latestOf(policyPrefix+change.name).state {
+			authors = nil // the last record has this spec, so only later changes count
+			continue
+		}
+		authors = append(authors, c.Authors...)
+		if len(c.Authors) == 0 {
+			authors = append(authors, "") // a write that the webhook did not see
 		}
 	}
 	r.AttributeTo(k.People, authors...)
 	return k.appendIfChanged(ctx, r)
+}
+
+// recordPolicyDeletion appends r with the users of the webhook's receipt. It then removes the receipt, so that it cannot explain the
+// deletion of a later policy with that name.
+func (k *Keeper) recordPolicyDeletion(ctx context.Context, r *record.Record, change policyChange) error {
+	if subject, state := stateOf(r); k.Chain.latestOf(subject).state == state {
+		return nil
+	}
+	var deletions corev1.ConfigMap
+	err := k.Chain.Client.Get(ctx, k.Deletions, &deletions)
+	if err != nil && !apierrors.IsNotFound(err) && !apierrors.IsForbidden(err) {
+		return err
+	}
+	signed := k.Verifier.PolicyDeletion(k.Chain.Cluster, change.name, deletions.Data)
+	if change.deletedUID != "" && signed.UID != string(change.deletedUID) {
+		signed = receipt.PolicyDeletion{}
+	}
+	r.AttributeTo(k.People, signed.Users...)
+	if err := k.Chain.Append(ctx, r); err != nil || signed.UID == "" {
+		return err
+	}
+
+	patch, _ := json.Marshal(map[string]any{"data": map[string]any{change.name: nil}}) // it has only strings
+	if err := k.Chain.Client.Patch(ctx, &deletions, client.RawPatch(types.MergePatchType, patch)); err != nil {
+		log.FromContext(ctx).WithName("audit").Error(err, "Could not remove the receipt of a deleted policy", "policy", change.name)
+	}
+	return nil
 }
 
 // recordControl records the changes of the policies, the gate and the keys.

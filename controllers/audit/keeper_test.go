@@ -17,7 +17,10 @@ import (
 	"github.com/countersign/countersign/internal/approval/record"
 	"github.com/countersign/countersign/internal/revision/configcopy"
 	"github.com/countersign/countersign/internal/rollout/world"
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/client/fake"
 )
 
 func TestGateRecords(t *testing.T) {
@@ -85,7 +88,7 @@ func TestRecordOfAPolicyNamesItsAuthors(t *testing.T) {
 				user, spec, isWrite := strings.Cut(write, ":")
 				var err error
 				if was := record.PolicyVersion(p); !isWrite {
-					err = k.recordPolicyIfChanged(t.Context(), policyChange{p.Name, p})
+					err = k.recordPolicyIfChanged(t.Context(), policyChange{name: p.Name, policy: p})
 				} else if p.Generation, p.Spec.Namespaces = p.Generation+1, []string{spec}; user != "" {
 					user = strings.Replace(user, ".", ":", 1)
 					const key = v1alpha2.ConfigAuthorsAnnotation
@@ -99,6 +102,51 @@ func TestRecordOfAPolicyNamesItsAuthors(t *testing.T) {
 			}
 			if got := fmt.Sprint(server.last.By, server.last.UnknownPerson); got != want {
 				t.Errorf("the users, and whether a person is unknown: %s, want %s", got, want)
+			}
+		})
+	}
+}
+
+func TestRecordOfADeletedPolicyNamesItsUser(t *testing.T) {
+	signer := receipt.NewSigner(ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize)))
+	for name, tc := range map[string]struct {
+		signed     receipt.PolicyDeletion
+		deletedUID types.UID
+		want       string
+	}{
+		"the operator sees it":        {receipt.PolicyDeletion{Cluster: "c", Name: "prod", UID: "u"}, "u", "[ann] false"},
+		"no operator runs":            {receipt.PolicyDeletion{Cluster: "c", Name: "prod", UID: "u"}, "", "[ann] false"},
+		"an earlier policy":           {receipt.PolicyDeletion{Cluster: "c", Name: "prod", UID: "old"}, "u", "[] true"},
+		"another policy":              {receipt.PolicyDeletion{Cluster: "c", Name: "test", UID: "u"}, "", "[] true"},
+		"a policy of another cluster": {receipt.PolicyDeletion{Cluster: "d", Name: "prod", UID: "u"}, "", "[] true"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			tc.signed.Users = []string{"ann"}
+			envelope, err := signer.SignPolicyDeletion(t.Context(), tc.signed)
+			if err != nil {
+				t.Fatal(err)
+			}
+			deletions := &corev1.ConfigMap{Data: map[string]string{"prod": envelope}}
+			deletions.Name = receipt.PolicyDeletionsConfigMap
+			server := &recorder{stalling: stalling{fake.NewClientBuilder().WithObjects(deletions).Build()}}
+			k := &Keeper{
+				Chain:     &Chain{Client: server, Cluster: "c", Now: time.Now},
+				Verifier:  receipt.NewVerifier(signer.Public()),
+				Deletions: client.ObjectKeyFromObject(deletions),
+			}
+			createAndDelete := func(uid types.UID) string {
+				for _, change := range []policyChange{{name: "prod", policy: &v1alpha2.ApprovalPolicy{}}, {name: "prod", deletedUID: uid}} {
+					if err := k.recordPolicyIfChanged(t.Context(), change); err != nil {
+						t.Fatal(err)
+					}
+				}
+				return fmt.Sprint(server.last.By, server.last.UnknownPerson)
+			}
+			if got := createAndDelete(tc.deletedUID); got != tc.want {
+				t.Errorf("the users, and whether a person is unknown: %s, want %s", got, tc.want)
+			}
+			if got := createAndDelete(""); got == tc.want && len(server.last.By) > 0 {
+				t.Errorf("a later deletion that the webhook has missed: %s", got)
 			}
 		})
 	}

@@ -191,6 +191,7 @@ func (p *process) setUpAudit(ring *signingkey.Ring, tester *selftest.Tester, cha
 		Gate:          tester.State,
 		OnFullChanged: changed,
 		Verifier:      ring.Verifier,
+		Deletions:     client.ObjectKey{Namespace: p.options.namespace, Name: receipt.PolicyDeletionsConfigMap},
 		People:        p.people,
 		Scope:         p.scope,
 	}

@@ -32,15 +32,20 @@ const MaxPolicies = 300
 
 // PolicyWebhook rejects an invalid ApprovalPolicy, so that its owners learn about the errors early. It
 // also limits the number of policies. The approval gate does not depend on it, because an invalid policy
-// blocks all promotions anyway. For the AuditRecord of the policy, it signs who changes the spec.
+// blocks all promotions anyway. For the AuditRecord of the policy, it signs who changes the spec or deletes it.
 type PolicyWebhook struct {
 	// Reader lists the other ApprovalPolicies.
 	Reader client.Reader
+	// Live and Writer access receipt.PolicyDeletionsConfigMap in Namespace, without a cache.
+	Live      client.Reader
+	Writer    client.Writer
+	Namespace string
 	// Now returns the time.
-	Now     func() time.Time
-	Signer  *receipt.Signer
-	Logins  identity.Logins
-	Cluster string
+	Now      func() time.Time
+	Verifier *receipt.Verifier
+	Signer   *receipt.Signer
+	Logins   identity.Logins
+	Cluster  string
 }
 
 // Handle reviews one request.
@@ -52,6 +57,13 @@ func (w *PolicyWebhook) Handle(ctx context.Context, req admission.Request) admis
 
 //guard:i1
 func (w *PolicyWebhook) reviewPolicy(ctx context.Context, req admission.Request) (admission.Response, string) {
+	if req.Operation == admissionv1.Delete {
+		if err := w.signDeletion(ctx, req); err != nil {
+			log.FromContext(ctx).Error(err, "Cannot record who deletes a policy", "user", req.UserInfo.Username)
+		}
+		return admission.Allowed(""), ""
+	}
+
 	var stored, sent v1alpha2.ApprovalPolicy
 	if err := decodeObjects(req, "ApprovalPolicy", &stored, &sent); err != nil {
 		return admission.Errored(http.StatusBadRequest, err), "Malformed"

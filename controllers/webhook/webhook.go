@@ -59,7 +59,7 @@ type Webhook struct {
 	Live client.Reader
 	// DryRun creates Deployments and CronJobs in the namespace of the self-test, as a dry run. Optional.
 	DryRun client.Writer
-	// Writer adds the receipt of deletions to a Release. Optional.
+	// Writer stores the receipts of deletions.
 	Writer client.Writer
 	// Signer signs the receipts.
 	Signer *receipt.Signer
@@ -73,7 +73,7 @@ type Webhook struct {
 	Cluster string
 	// Now returns the time.
 	Now func() time.Time
-	// Lease names the Lease of the operator, which shows whether the operator runs. Optional.
+	// Lease names the Lease of the operator, which shows whether the operator runs. It is in the namespace of the installation.
 	Lease client.ObjectKey
 	// OperatorUser is the username of the operator, which can neither change the revision nor vote.
 	OperatorUser string
@@ -118,7 +118,17 @@ func (w *Webhook) SetupWithManager(mgr manager.Manager) error {
 	}
 	restarts := &RestartWebhook{Reader: w.Reader, People: w.People, Now: w.Now}
 	services := ServiceWebhook{ConfigWebhook: config, Live: w.Live}
-	policies := &PolicyWebhook{Reader: w.Reader, Now: w.Now, Signer: w.Signer, Logins: w.Logins, Cluster: w.Cluster}
+	policies := &PolicyWebhook{
+		Reader:    w.Reader,
+		Live:      w.Live,
+		Writer:    w.Writer,
+		Namespace: w.Lease.Namespace,
+		Now:       w.Now,
+		Signer:    w.Signer,
+		Verifier:  w.Verifier,
+		Logins:    w.Logins,
+		Cluster:   w.Cluster,
+	}
 
 	register := func(path string, limits limiter, handler admission.Handler) {
 		mgr.GetWebhookServer().Register(path, limits.limit(limitDecodedSize(&admission.Webhook{Handler: handler})))

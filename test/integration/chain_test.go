@@ -233,6 +233,7 @@ func (s *chainStage) keep(t *testing.T, now func() time.Time) (stop func()) {
 	}
 	keeper := &audit.Keeper{Chain: s.leader(), Verifier: receipts.NewVerifier(), Cache: objects, Pods: s.client, Gate: func() rolloutworld.SelfTest { return rolloutworld.SelfTest{Intact: true} }}
 	keeper.Chain.Now = now
+	keeper.Deletions = client.ObjectKey{Namespace: framework.SystemNamespace, Name: receipts.PolicyDeletionsConfigMap}
 	ctx, cancel := context.WithCancel(t.Context())
 	var running sync.WaitGroup
 	start := func(run func(context.Context) error) {

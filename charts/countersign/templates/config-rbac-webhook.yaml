@@ -3,7 +3,7 @@
 # Copyright The Countersign Authors.
 # SPDX-License-Identifier: Apache-2.0
 
-# By default, the webhook can only read. An attacker who controls it can sign approvals, but the admission policies
+# By default, the webhook writes only one ConfigMap. An attacker who controls it can sign approvals, but the admission policies
 # still deny an approval in another user's name.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
@@ -76,6 +76,11 @@ rules:
   resources: [configmaps]
   resourceNames: [countersign-trusted-keys]
   verbs: [get]
+# To record who deletes an ApprovalPolicy.
+- apiGroups: [""]
+  resources: [configmaps]
+  resourceNames: [countersign-policy-deletions]
+  verbs: [get, update]
 # To warn a user who sends a request while no operator runs.
 - apiGroups: [coordination.k8s.io]
   resources: [leases]

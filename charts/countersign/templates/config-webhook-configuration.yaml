@@ -81,8 +81,8 @@ webhooks:
     operations: [UPDATE]
     resources: [releases]
     scope: Namespaced
-# This webhook checks ApprovalPolicies, and signs who changes them. If it does not answer, the API server
-# accepts the policy, so that a change freeze is always possible. The author is then unknown. With an invalid
+# This webhook checks ApprovalPolicies, and signs who changes or deletes them. If it does not answer, the API server
+# accepts the request, so that a change freeze is always possible. The author is then unknown. With an invalid
 # policy, nothing is promoted.
 - name: approvalpolicies.countersign.dev
   admissionReviewVersions: [v1]
@@ -95,12 +95,12 @@ webhooks:
   failurePolicy: Ignore
   matchPolicy: Equivalent
   reinvocationPolicy: Never
-  sideEffects: None
+  sideEffects: NoneOnDryRun
   timeoutSeconds: 5
   rules:
   - apiGroups: [countersign.dev]
     apiVersions: ["*"]
-    operations: [CREATE, UPDATE]
+    operations: [CREATE, UPDATE, DELETE]
     resources: [approvalpolicies]
     scope: Cluster
 # This webhook checks the expressions and placeholders of a CheckTemplate. If it does not answer, the API server accepts the

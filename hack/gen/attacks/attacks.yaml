@@ -289,7 +289,7 @@ rules:
     attacker: Pod
     attack: calls the webhook directly to get a signed receipt
     outcome: the API server accepts a vote only if its receipt names the requester
-    defense: policy votes-are-personal; NetworkPolicy; --webhook-client-ca; the webhook's account, which cannot write
+    defense: policy votes-are-personal; NetworkPolicy; --webhook-client-ca; the webhook's account, which cannot write a Release
     residual: "if votes-are-personal is deleted too, a signed receipt counts, but the self-test then stops all promotions until you install it again: replace the keys first (docs/operations/recovery.md)"
   - id: sec/57
     attacker: root of etcd

@@ -1,0 +1,15 @@
+{{- /* Generated from config/rbac/policy-deletions.yaml. To change it, edit that file and run: make generate */}}
+---
+# Copyright The Countersign Authors.
+# SPDX-License-Identifier: Apache-2.0
+
+# The webhook signs here who deletes an ApprovalPolicy, and the operator moves that name to the AuditRecord. Without this
+# ConfigMap, that user is unknown.
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  {{- with .Values.commonLabels }}
+  labels: {{ toJson . }}
+  {{- end }}
+  namespace: {{ .Release.Namespace }}
+  name: countersign-policy-deletions
