@@ -210,6 +210,7 @@ type ReleaseStatus struct {
 	// +kubebuilder:validation:MaxItems=64
 	RequiredObjects []RequiredObject `json:"requiredObjects,omitempty"`
 	// keptObjects lists the required objects that the operator has annotated so that Helm or Argo CD does not prune them.
+	// An object that Helm has left behind for that reason stays in the list until a user deletes it.
 	KeptObjects []ObjectName `json:"keptObjects,omitempty" status:"internal"`
 	// formerReplicas has the last size of each workload that a switch has removed, by its name. If a rollback
 	// restores the workload, it gets this size again.
@@ -1241,3 +1242,6 @@ type HistoryEntry struct {
 	// time is when all Services selected the color.
 	Time metav1.Time `json:"time"`
 }
+
+// MaxWarningLength is the limit of an entry in status.warnings, in bytes.
+const MaxWarningLength = 512

@@ -59,10 +59,10 @@ rules:
 - apiGroups: [policy]
   resources: [poddisruptionbudgets]
   verbs: [list, watch, patch]
-# An annotation keeps Helm from pruning what the active revision needs. After the promotion, the operator deletes it in Helm's place.
+# An annotation keeps Helm from pruning what the active revision needs.
 - apiGroups: [""]
   resources: [serviceaccounts, persistentvolumeclaims]
-  verbs: [get, patch, delete]
+  verbs: [get, patch]
 - apiGroups: [batch]
   resources: [cronjobs]
   verbs: [get, list, watch, create, patch, delete]
@@ -85,7 +85,7 @@ rules:
   resources: [endpointslices]
   verbs: [get, list, watch]
 # The operator reads the ConfigMaps and Secrets that Releases use, and those in tls.ca of checks. It
-# watches only the metadata of the others. It writes only snapshots, and the Secrets that store hooks.
+# watches only the metadata of the others. It deletes only snapshots, and the Secrets that store hooks.
 - apiGroups: [""]
   resources: [configmaps, secrets]
   verbs: [get, list, watch, create, patch, delete]

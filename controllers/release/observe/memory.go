@@ -47,7 +47,7 @@ type Memory struct {
 	// servicesInCharts says whether a version of its Helm release has a Service.
 	servicesInCharts versionCache[pruning.Presence]
 	// dependenciesInCharts has the last answer of a Helm release about a required object, by the UID of that object.
-	dependenciesInCharts versionCache[pruning.Presence]
+	dependenciesInCharts versionCache[chartAnswer]
 
 	// No watch reports the following objects, so their version is a period of time.
 	autoscalers  versionCache[[]world.Autoscaler]

@@ -4,8 +4,8 @@
 package observe
 
 import (
-	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -23,6 +23,7 @@ import (
 	"github.com/countersign/countersign/internal/workload/application"
 	"github.com/countersign/countersign/internal/workload/helmrelease"
 	"github.com/countersign/countersign/internal/workload/pruning"
+	"github.com/countersign/countersign/internal/workload/unmanaged"
 )
 
 // prunedMemory is how long the operator remembers whether an object exists. A Release can have many decisions in a second.
@@ -80,7 +81,7 @@ func (o *Observer) isGone(ctx context.Context, w *world.World, object v1alpha2.R
 // dependencyMemory is how long the operator trusts the marks of a required object. helm upgrade --force can remove them unnoticed.
 const dependencyMemory = 10 * time.Minute
 
-// readDependencies reads the required objects that need the marks of package pruning, or still have them.
+// readDependencies reads the required objects that need the marks of package pruning, and those that the status lists as kept.
 //
 //guard:i18
 func (o *Observer) readDependencies(ctx context.Context, w *world.World) {
@@ -95,42 +96,83 @@ func (o *Observer) readDependencies(ctx context.Context, w *world.World) {
 
 	ctx, cancel := context.WithTimeout(ctx, autoscalersTimeout) // A rollback must not wait for these reads.
 	defer cancel()
-	version := fmt.Sprint(w.RevisionHash, w.Now.Truncate(dependencyMemory))
 	for _, name := range names {
 		key := objectKey{w.Release.Namespace, name.Kind, w.Release.Name + "/" + name.Name}
 		isNeeded := w.NeedsObject(status, name) && !w.IsDeleting()
+		period := prunedMemory
+		if isNeeded {
+			period = dependencyMemory
+		}
+		version := fmt.Sprint(w.RevisionHash, isNeeded, w.Now.Truncate(period))
 		object, isKnown := o.Memory.dependencies.get(key, version)
-		if !isKnown || !isNeeded {
+		if !isKnown {
 			object = o.readDependency(ctx, w.Release.Namespace, name)
-			object.Presence = o.findDependencyInChart(ctx, w, object)
 		}
-		if isNeeded && !object.IsUnread && object.Marks.Addition() == nil {
-			o.Memory.dependencies.put(key, version, object)
-		} else {
-			o.Memory.dependencies.put(key, "", world.Dependency{})
+		if !isKnown && !isNeeded {
+			object.Presence, object.UsedBy = o.findDependencyInChart(ctx, w, key, object)
 		}
+
+		awaitsWrite := len(object.Marks.Added) > 0
+		if isNeeded {
+			awaitsWrite = object.Marks.Addition() != nil
+		}
+		if object.IsUnread || awaitsWrite {
+			version = ""
+		}
+		o.Memory.dependencies.put(key, version, object)
 		w.Dependencies = append(w.Dependencies, object)
 	}
 }
 
-// findDependencyInChart asks whether Helm still has a marked object. helm uninstall neither deletes what an earlier upgrade has dropped,
-// nor leaves its data, so the last answer counts then. If a restart of the operator has lost that answer, the object stays.
-func (o *Observer) findDependencyInChart(ctx context.Context, w *world.World, object world.Dependency) pruning.Presence {
-	if len(object.Marks.Added) == 0 {
-		return pruning.Unread
+// chartAnswer is a result of findDependencyInChart. It is valid for one version, which includes a period of time.
+type chartAnswer struct {
+	presence        pruning.Presence
+	usedBy, version string
+}
+
+// findDependencyInChart asks whether Helm has left behind an object that no revision needs, and who else uses it. If a read fails, the
+// last answer stays, so that the warning does not come and go.
+func (o *Observer) findDependencyInChart(
+	ctx context.Context, w *world.World, key objectKey, object world.Dependency,
+) (presence pruning.Presence, usedBy string) {
+	isDeletedOrKeptByTeam := len(object.Marks.Wanted) == 0
+	if isDeletedOrKeptByTeam || slices.Contains(world.ObjectsThatPodsNeed(w.Spec), object.ObjectName) {
+		return pruning.MayRemain, ""
 	}
-	presence := pruning.MayRemain
-	if !slices.Contains(world.ObjectsThatPodsNeed(w.Spec), object.ObjectName) {
-		presence = o.findInHelmRelease(ctx, w.Release.Namespace, object.ObjectName, object.Marks)
+	version := fmt.Sprint(w.RevisionHash, w.IsDeleting(), w.Now.Truncate(dependencyMemory))
+	last, _ := o.Memory.dependenciesInCharts.get(key, object.UID)
+	if last.version == version {
+		return last.presence, last.usedBy
 	}
 
-	key := objectKey{w.Release.Namespace, object.Kind, object.Name}
-	if presence == pruning.Uninstalled {
-		last, _ := o.Memory.dependenciesInCharts.get(key, object.UID)
-		return cmp.Or(last, pruning.MayRemain)
+	var err error
+	presence = o.findInHelmRelease(ctx, w.Release.Namespace, object.ObjectName, object.Marks)
+	if presence == pruning.Gone || presence == pruning.Uninstalled {
+		usedBy, err = o.findOtherUser(ctx, &w.Release, object.ObjectName)
 	}
-	o.Memory.dependenciesInCharts.put(key, object.UID, presence)
-	return presence
+	if presence == pruning.Unread || err != nil {
+		return last.presence, last.usedBy
+	}
+	o.Memory.dependenciesInCharts.put(key, object.UID, chartAnswer{presence: presence, usedBy: usedBy, version: version})
+	return presence, usedBy
+}
+
+// findOtherUser names a workload outside the Release whose Pods use an object, or returns an empty string. It looks at the first 500 Pods
+// only, so the warning also asks its reader to check.
+func (o *Observer) findOtherUser(ctx context.Context, rel *v1alpha2.Release, name world.ObjectName) (string, error) {
+	limits := paging.Limits{PageSize: podsAtOnce, MaxPages: 10}
+	for pod, err := range paging.List[*corev1.Pod](ctx, o.Live, &corev1.PodList{}, limits, client.InNamespace(rel.Namespace)) {
+		if errors.Is(err, paging.ErrIncomplete) {
+			break
+		}
+		if err != nil {
+			return "", err
+		}
+		if pod.Labels[v1alpha2.ReleaseLabel] != rel.Name && pod.DeletionTimestamp == nil && world.PodUses(&pod.Spec, name) {
+			return unmanaged.Name(pod), nil
+		}
+	}
+	return "", nil
 }
 
 // readDependency returns no marks for an object that is deleted, or that must not get any.
@@ -190,21 +232,7 @@ func (o *Observer) findInHelmRelease(ctx context.Context, namespace string, obje
 	if current == nil {
 		return pruning.MayRemain
 	}
-
-	presence := o.findInHelmVersion(ctx, current, object)
-	if presence != pruning.Gone || object.Kind == effect.Service {
-		return presence
-	}
-	// A cloned or restored claim or Secret has Helm's annotations too. Its data stays unless Helm has really had it.
-	for _, earlier := range slices.Backward(all) {
-		switch o.findInHelmVersion(ctx, &earlier, object) {
-		case pruning.MayRemain:
-			return pruning.Gone
-		case pruning.Unread:
-			return pruning.Unread
-		}
-	}
-	return pruning.MayRemain
+	return o.findInHelmVersion(ctx, current, object)
 }
 
 func (o *Observer) findInHelmVersion(ctx context.Context, version client.Object, object world.ObjectName) pruning.Presence {

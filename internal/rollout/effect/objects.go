@@ -7,7 +7,7 @@ import (
 	"github.com/countersign/countersign/internal/rollout/world"
 )
 
-// Kinds of the objects that the operator deletes or orphans.
+// Kinds of the objects that the operator deletes, orphans or marks.
 const (
 	ConfigMap             = "ConfigMap"
 	ControllerRevision    = "ControllerRevision"

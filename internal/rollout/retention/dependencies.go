@@ -4,7 +4,9 @@
 package retention
 
 import (
+	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/countersign/countersign/api/v1alpha2"
 	"github.com/countersign/countersign/internal/rollout/effect"
@@ -27,34 +29,40 @@ func (u *State) warnOfPrunedObjects(status *v1alpha2.ReleaseStatus) {
 	}
 }
 
+// maxKeptObjects is the length of status.keptObjects from which the operator forgets further objects that Helm has left behind.
+const maxKeptObjects = 64
+
 // keepDependencies delays the pruning of what the promoted revisions need. For example, an upgrade sets serviceAccount.create=false:
 //
 //	what happens            ServiceAccount shop
 //	v1 is promoted          gets the marks of package pruning
 //	Helm upgrades to v2     stays, so v1 can still replace a Pod
 //	v2 is promoted          stays for a rollback
-//	the observation ends    is deleted by the operator, because the Helm release no longer has it
+//	the observation ends    loses the marks. Helm has forgotten it, so a warning names it until a user deletes it
 func (u *State) keepDependencies(status *v1alpha2.ReleaseStatus) {
 	u.keptObjects = nil
 	for _, object := range u.in.Dependencies {
 		isNeeded := u.in.NeedsObject(status, object.ObjectName)
-		isKept := len(object.Marks.Added) > 0
+		var isKept bool
+		var annotations map[string]string
 		switch {
 		case object.IsUnread:
 			isKept = slices.Contains(u.in.Release.Status.KeptObjects, object.ObjectName)
 		case isNeeded:
 			isKept = len(object.Marks.Wanted) > 0
-			if annotations := object.Marks.Addition(); annotations != nil {
-				u.out.DoLast(effect.MarkDependency{Ref: refOf(object), Annotations: annotations})
+			annotations = object.Marks.Addition()
+		default:
+			mayBeLeftBehind := object.Presence == pruning.Gone || object.Presence == pruning.Unread
+			annotations = object.Marks.Removal()
+			isKept = annotations != nil || (mayBeLeftBehind && len(u.keptObjects) < maxKeptObjects)
+			if object.Presence == pruning.Gone {
+				u.out.Warn("%s", u.describeLeftBehind(object))
 			}
-		case object.Presence == pruning.Gone && u.in.IsMounted(object.ObjectName):
-			// The claim would be terminating until these Pods are gone. An upgrade that adds it again meanwhile would lose it.
-		case object.Presence == pruning.Gone:
-			u.out.DoLast(effect.Delete{Ref: refOf(object), Because: "the chart no longer has this object, and no revision needs it"})
-		case object.Presence == pruning.MayRemain:
-			u.out.DoLast(effect.MarkDependency{Ref: refOf(object), Annotations: object.Marks.Removal()})
 		}
 
+		if annotations != nil {
+			u.out.DoLast(effect.MarkDependency{Ref: refOf(object), Annotations: annotations})
+		}
 		if isKept {
 			u.keptObjects = append(u.keptObjects, object.ObjectName)
 		}
@@ -64,16 +72,36 @@ func (u *State) keepDependencies(status *v1alpha2.ReleaseStatus) {
 	}
 }
 
-// leaveDependencies is for a deleted Release, which could no longer prune these objects later.
+// leaveDependencies is for a deleted Release, which could no longer remove its marks later. Helm deletes custom resources last, so an
+// object that outlasts an uninstallation is one that an earlier upgrade has dropped.
 func (u *State) leaveDependencies() {
 	for _, object := range u.in.Dependencies {
-		switch {
-		case object.Presence == pruning.Gone && u.in.LeaveRequester() == "" && u.applicationHasEnded():
-			u.out.Do(effect.Delete{Ref: refOf(object), Because: "the chart had dropped this object before its uninstallation"})
-		case len(object.Marks.Added) > 0:
-			u.out.Do(effect.MarkDependency{Ref: refOf(object), Annotations: object.Marks.Removal()})
+		if annotations := object.Marks.Removal(); annotations != nil {
+			u.out.Do(effect.MarkDependency{Ref: refOf(object), Annotations: annotations})
+		}
+		outlastsUninstall := object.Presence == pruning.Uninstalled && u.applicationHasEnded()
+		if outlastsUninstall || object.Presence == pruning.Gone {
+			u.out.RecordWarningEvent(effect.EventRiskDetected, u.describeLeftBehind(object))
 		}
 	}
+}
+
+// describeLeftBehind leaves the decision to the reader, because tenants can forge Helm's storage.
+func (u *State) describeLeftBehind(object world.Dependency) string {
+	problem := fmt.Sprintf("%s seems to be no longer in Helm release %s, so Helm will not delete it", object, object.Marks.Application)
+	const keep = "annotate it with helm.sh/resource-policy=keep"
+	if object.UsedBy != "" {
+		return fmt.Sprintf("%s. The Pods of %s still use it, so %s", problem, object.UsedBy, keep)
+	}
+	advice := fmt.Sprintf("%s. Check whether a workload or a rollback still needs it. If so, %s. If not, delete it", problem, keep)
+	if object.Kind == effect.PersistentVolumeClaim {
+		advice += ", which also deletes its data"
+	}
+	command := fmt.Sprintf(": kubectl delete %s %s -n %s", strings.ToLower(object.Kind), object.Name, u.in.Release.Namespace)
+	if len(advice+command) > v1alpha2.MaxWarningLength { // A clipped command could delete another object.
+		return advice
+	}
+	return advice + command
 }
 
 func refOf(object world.Dependency) effect.Ref {

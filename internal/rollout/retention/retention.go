@@ -104,7 +104,6 @@ func Plan(in *world.World, services traffic.State, active serving.State, cand ca
 		u.restoreCopies(running)
 	}
 	u.warnOfPrunedObjects(&status)
-	u.keepDependencies(&status)
 	u.warnOfDroppedServices()
 	u.narrowBudgets()
 	u.inheritMetadata()
@@ -130,6 +129,7 @@ func Plan(in *world.World, services traffic.State, active serving.State, cand ca
 	u.warnOfWhatRollbackLeaves()
 	u.injectedConfig = u.in.Application.InjectedConfig
 	u.listSetbacks()
+	u.keepDependencies(&status) // last, because its warnings must not displace others from the status
 	return u
 }
 

@@ -91,7 +91,7 @@ func (r *report) collectWarnings() {
 		r.retention.Output().Waits,
 	)
 	for _, wait := range waits {
-		message := text.Clip(wait.String(), 512)
+		message := text.Clip(wait.String(), v1alpha2.MaxWarningLength)
 		if wait.Severity != effect.Warning || slices.Contains(r.status.Warnings, message) || len(r.status.Warnings) == maxWarnings {
 			continue
 		}

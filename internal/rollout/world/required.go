@@ -26,13 +26,19 @@ type Dependency struct {
 	Marks pruning.Marks
 	// IsUnread is true if the read has failed, so that the other fields are empty.
 	IsUnread bool
-	// Presence is read only for a marked object. It can be minutes old while a revision needs the object.
+	// Presence is read only if no promoted revision needs the object. It can be minutes old, and tenants can forge it.
 	Presence pruning.Presence
+	// UsedBy names another workload whose Pods use an object that Helm no longer has, such as statefulset/db. It can be empty.
+	UsedBy string
 }
 
-// NeedsObject reports whether the active revision needs an object, or the previous one during the observation.
+// NeedsObject reports whether the active revision needs an object, or the previous one during the observation. The adopted revision does
+// not count before the first promotion, because its author can name the objects of other teams without an approval.
 func (w *World) NeedsObject(status *v1alpha2.ReleaseStatus, name ObjectName) bool {
-	isObserving := status.Active != nil && status.Active.CompletionTime == nil
+	if status.Active == nil {
+		return false
+	}
+	isObserving := status.Active.CompletionTime == nil
 	return slices.ContainsFunc(w.RequiredObjects(status), func(object v1alpha2.RequiredObject) bool {
 		return object.Kind == name.Kind && object.Name == name.Name && (isObserving || !object.OnlyForRollback)
 	})
@@ -79,26 +85,16 @@ func (w *World) ActiveLacksObject() bool {
 	return slices.ContainsFunc(w.RequiredObjects(&w.Release.Status), isMissing)
 }
 
-// DeletedClaimOf names a color's PersistentVolumeClaim that has been deleted, or that its chart no longer has. It is empty if
-// there is no such claim.
+// DeletedClaimOf names a color's PersistentVolumeClaim that has been deleted. It is empty if there is no such claim.
 func (w *World) DeletedClaimOf(color v1alpha2.Color) string {
 	for _, deployment := range w.InColors(color) {
 		for _, claim := range claimsOf(&deployment.Template.Spec) {
-			isDropped := func(object Dependency) bool { return object.ObjectName == claim && object.Presence == pruning.Gone }
-			if w.PrunedObjects[claim] || slices.ContainsFunc(w.Dependencies, isDropped) {
+			if w.PrunedObjects[claim] {
 				return claim.Name
 			}
 		}
 	}
 	return ""
-}
-
-// IsMounted reports whether an object is a PersistentVolumeClaim that Pods of the Release use, or are about to use.
-func (w *World) IsMounted(name ObjectName) bool {
-	return slices.ContainsFunc(w.Instances, func(instance Instance) bool {
-		hasPods := instance.Replicas > 0 || len(instance.Pods) > 0
-		return hasPods && slices.Contains(claimsOf(&instance.Template.Spec), name)
-	})
 }
 
 func claimsOf(pod *corev1.PodSpec) (claims []ObjectName) {
@@ -115,14 +111,7 @@ func claimsOf(pod *corev1.PodSpec) (claims []ObjectName) {
 func ObjectsThatPodsNeed(spec resolved.Spec) (objects []ObjectName) {
 	for _, workload := range spec.Workloads {
 		template := workload.Pod()
-		pod := &template.Spec
-		if name := pod.ServiceAccountName; name != "" && name != "default" { // Kubernetes creates that one again
-			objects = append(objects, ObjectName{Kind: "ServiceAccount", Name: name})
-		}
-		for _, secret := range pod.ImagePullSecrets {
-			objects = append(objects, ObjectName{Kind: string(v1alpha2.Secret), Name: secret.Name})
-		}
-		objects = append(objects, claimsOf(pod)...)
+		objects = append(objects, objectsBesideConfig(&template.Spec)...)
 		if spec.Written.Config == nil {
 			continue
 		}
@@ -133,4 +122,23 @@ func ObjectsThatPodsNeed(spec resolved.Spec) (objects []ObjectName) {
 		}
 	}
 	return slices.DeleteFunc(objects, func(object ObjectName) bool { return len(validation.IsDNS1123Subdomain(object.Name)) > 0 })
+}
+
+// PodUses reports whether a Pod names a ServiceAccount, PersistentVolumeClaim, ConfigMap or Secret.
+func PodUses(pod *corev1.PodSpec, name ObjectName) bool {
+	isObject := func(source configcopy.Source) bool {
+		return string(source.Kind) == name.Kind && source.Name == name.Name
+	}
+	config := configcopy.Sources(corev1.PodTemplateSpec{Spec: *pod})
+	return slices.Contains(objectsBesideConfig(pod), name) || slices.ContainsFunc(config, isObject)
+}
+
+func objectsBesideConfig(pod *corev1.PodSpec) (objects []ObjectName) {
+	if name := pod.ServiceAccountName; name != "" && name != "default" { // Kubernetes creates that one again
+		objects = append(objects, ObjectName{Kind: "ServiceAccount", Name: name})
+	}
+	for _, secret := range pod.ImagePullSecrets {
+		objects = append(objects, ObjectName{Kind: string(v1alpha2.Secret), Name: secret.Name})
+	}
+	return append(objects, claimsOf(pod)...)
 }

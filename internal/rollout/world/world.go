@@ -124,7 +124,7 @@ type Workloads struct {
 	// PrunedObjects has the objects that a promoted revision needs, and that a deployment tool may have pruned. The value
 	// is true if the object is gone.
 	PrunedObjects map[ObjectName]bool
-	// Dependencies are the required objects that need the marks of package pruning, or still have them.
+	// Dependencies are the required objects that need the marks of package pruning, and those in status.keptObjects.
 	Dependencies []Dependency
 	// Autoscalers are those that do not work as their owners expect.
 	Autoscalers []Autoscaler

@@ -5,10 +5,13 @@
 // such an object immediately. If admission denied that, the upgrade would fail. With a finalizer, Argo CD would wait, and the
 // deletion could not be undone. But each of them skips objects with a certain annotation. So the operator adds these marks:
 //
-//	tool     mark                                           after a promotion has removed the object
+//	tool     mark                                           after a promotion has removed a Service
 //	Helm     helm.sh/resource-policy: keep                  the operator deletes it, if the Helm release no longer has it
 //	Argo CD  argocd.argoproj.io/sync-options: Prune=false   the operator removes the mark, and Argo CD prunes it
 //	Flux     kustomize.toolkit.fluxcd.io/prune: disabled    the operator deletes it, if its selector matches no Pod
+//
+// The operator deletes nothing but Services in the place of a tool. Any other object only loses its marks, because no approver has seen its
+// removal, and tenants can forge Helm's storage.
 //
 // Helm and Argo CD ignore these marks when they uninstall. Flux does not, and an application runs as long as it has a routed
 // Service. So under Flux, the Services of the first workload get no marks, and neither do the objects that Pods need. See
