@@ -322,7 +322,7 @@ spec: {restartPolicy: Never, containers: [{name: test, image: "countersign.local
 	s.says(t, "dev", "kubectl create --dry-run=server -f - <<'END'\n"+smokeTest+"END", true, "reaches the active version")
 }
 
-func TestHelmPrunesAServiceAccountOnlyAfterThePromotion(t *testing.T) {
+func TestAServiceAccountThatHelmHasDroppedIsLeftToItsTeam(t *testing.T) {
 	sharedPool.join(t)
 	chart := strings.NewReplacer(
 		"apiVersion: v1\nkind: ServiceAccount\nmetadata: {name: shop}", "apiVersion: v1\nkind: ServiceAccount\nmetadata: {name: shop-{{ .Values.tag }}}",
@@ -344,5 +344,18 @@ func TestHelmPrunesAServiceAccountOnlyAfterThePromotion(t *testing.T) {
 	_, digest := s.deploy(t, "--set=tag=v2")
 	s.says(t, "dev", "kubectl get serviceaccount shop-v1", true)
 	s.PromoteCandidate(t, digest)
-	awaitAccount("the operator has pruned the ServiceAccount", "NotFound")
+	deletion := "kubectl delete serviceaccount shop-v1 -n " + s.Namespace
+	s.awaitWarning(t, deletion)
+	framework.Eventually(t, "an Event names the ServiceAccount, which has lost its mark", func() error {
+		events, _ := s.shell(t, "dev", "kubectl get events --field-selector reason=RiskDetected")
+		account, err := s.shell(t, "dev", "kubectl get serviceaccount shop-v1 -o yaml")
+		if !strings.Contains(events, deletion) || strings.Contains(account, "resource-policy") {
+			return fmt.Errorf("got %s and %s", events, account)
+		}
+		return err
+	})
+	newPlugin(t, s.shop).says(t, "admin", true, words("doctor -o json"), deletion)
+
+	s.says(t, "dev", deletion, true)
+	s.Await(t, "the warning ends", func(r *v1alpha2.Release) bool { return !strings.Contains(fmt.Sprint(r.Status.Warnings), deletion) })
 }

@@ -12,9 +12,11 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/labels"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/client/fake"
 
+	"github.com/countersign/countersign/api/v1alpha2"
 	"github.com/countersign/countersign/internal/rollout/world"
 	"github.com/countersign/countersign/internal/workload/application"
 	"github.com/countersign/countersign/internal/workload/pruning"
@@ -36,7 +38,7 @@ func helmVersion(t *testing.T, version int, status, manifest string) *corev1.Sec
 	}
 }
 
-func TestOnlyAClaimThatHelmWouldHavePrunedIsGone(t *testing.T) {
+func TestAClaimIsGoneIfTheCurrentHelmVersionLacksIt(t *testing.T) {
 	const (
 		withClaim     = "kind: PersistentVolumeClaim\nmetadata:\n  name: data\n"
 		existingClaim = "kind: Deployment\nmetadata:\n  name: shop\nspec: {persistentVolumeClaim: {claimName: data}}\n"
@@ -49,7 +51,7 @@ func TestOnlyAClaimThatHelmWouldHavePrunedIsGone(t *testing.T) {
 		"an upgrade has removed it": {withClaim, withoutClaim, "deployed", pruning.Gone},
 		"the chart still has it":    {withClaim, withClaim, "deployed", pruning.MayRemain},
 		"a rollback restores it":    {withoutClaim, withClaim, "pending-rollback", pruning.MayRemain},
-		"the chart only mounted it": {existingClaim, withoutClaim, "deployed", pruning.MayRemain},
+		"the chart only mounted it": {existingClaim, withoutClaim, "deployed", pruning.Gone},
 		"Helm is uninstalling":      {withClaim, withoutClaim, "uninstalling", pruning.Uninstalled},
 		"the upgrade has failed":    {withClaim, withoutClaim, "failed", pruning.MayRemain},
 	} {
@@ -62,27 +64,34 @@ func TestOnlyAClaimThatHelmWouldHavePrunedIsGone(t *testing.T) {
 	}
 }
 
-func TestAnUninstallationKeepsTheLastAnswerAboutAClaim(t *testing.T) {
-	versions := []client.Object{
-		helmVersion(t, 1, "superseded", "kind: PersistentVolumeClaim\nmetadata:\n  name: data\n"),
-		helmVersion(t, 2, "deployed", "kind: Deployment\nmetadata:\n  name: shop\n"),
+func TestReadingAClaimThatNoRevisionNeeds(t *testing.T) {
+	claim := func(annotations map[string]string) client.Object {
+		all := labels.Merge(annotations, map[string]string{application.HelmAnnotation: "shop"})
+		return &corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{Namespace: "prod", Name: "data", Annotations: all}}
 	}
-	observer := &Observer{Live: fake.NewClientBuilder().WithObjects(versions...).Build(), Memory: &Memory{}}
-	w := &world.World{}
-	w.Release.Namespace = "prod"
-	claim := world.Dependency{
-		ObjectName: world.ObjectName{Kind: "PersistentVolumeClaim", Name: "data"},
-		UID:        "first",
-		Marks:      pruning.Marks{Tool: application.Helm, Application: "shop", Added: []string{"helm.sh/resource-policy"}},
+	pod := func(release, claim string) client.Object {
+		meta := metav1.ObjectMeta{Namespace: "prod", Name: "db", Labels: map[string]string{v1alpha2.ReleaseLabel: release}}
+		source := corev1.VolumeSource{PersistentVolumeClaim: &corev1.PersistentVolumeClaimVolumeSource{ClaimName: claim}}
+		return &corev1.Pod{ObjectMeta: meta, Spec: corev1.PodSpec{Volumes: []corev1.Volume{{VolumeSource: source}}}}
 	}
-	observer.findDependencyInChart(t.Context(), w, claim)
-
-	observer.Live = fake.NewClientBuilder().Build()
-	if observer.findDependencyInChart(t.Context(), w, claim) != pruning.Gone {
-		t.Error("the dropped claim would stay")
-	}
-	claim.UID = "second"
-	if observer.findDependencyInChart(t.Context(), w, claim) != pruning.MayRemain {
-		t.Error("another claim with that name would be deleted")
+	for name, c := range map[string]struct {
+		objects []client.Object
+		want    pruning.Presence
+		usedBy  string
+	}{
+		"it has lost its marks":     {[]client.Object{claim(nil), pod("", "other")}, pruning.Gone, ""},
+		"the previous Pods have it": {[]client.Object{claim(nil), pod("shop", "data")}, pruning.Gone, ""},
+		"another workload has it":   {[]client.Object{claim(nil), pod("", "data")}, pruning.Gone, "pod/db"},
+		"its team keeps it":         {[]client.Object{claim(map[string]string{"helm.sh/resource-policy": "keep"})}, pruning.MayRemain, ""},
+		"a user has deleted it":     {nil, pruning.MayRemain, ""},
+	} {
+		live := fake.NewClientBuilder().WithObjects(c.objects...).WithObjects(helmVersion(t, 2, "deployed", "kind: Deployment\n")).Build()
+		w := &world.World{}
+		w.Release.ObjectMeta = metav1.ObjectMeta{Namespace: "prod", Name: "shop"}
+		w.Release.Status.KeptObjects = []world.ObjectName{{Kind: "PersistentVolumeClaim", Name: "data"}}
+		(&Observer{Live: live, Memory: &Memory{}}).readDependencies(t.Context(), w) // as after a restart
+		if got := w.Dependencies[0]; got.Presence != c.want || got.UsedBy != c.usedBy {
+			t.Errorf("%s: got %+v, want presence %d and user %q", name, got, c.want, c.usedBy)
+		}
 	}
 }

@@ -17,7 +17,6 @@ import (
 	"github.com/countersign/countersign/internal/rollout/traffic"
 	"github.com/countersign/countersign/internal/rollout/world"
 	"github.com/countersign/countersign/internal/workload/hook"
-	"github.com/countersign/countersign/internal/workload/pruning"
 )
 
 func TestDeletingJobs(t *testing.T) {
@@ -39,30 +38,6 @@ func TestDeletingJobs(t *testing.T) {
 		{"not recorded", JobNotRecorded, "DeleteJob"},
 		{"an earlier run", All(JobNotSeen, func(p *Case) { p.Jobs[0].Name = "earlier" }), "DeleteJob"},
 		{"created again", func(p *Case) { p.Jobs[0].UID = "u2" }, "DeleteJob"},
-	})
-}
-
-func TestPruningAClaimThatTheChartHasDropped(t *testing.T) {
-	dropped := func(p *Case) {
-		name := world.ObjectName{Kind: "PersistentVolumeClaim", Name: "data"}
-		p.Dependencies = []world.Dependency{{ObjectName: name, Presence: pruning.Gone}}
-	}
-	mounted := func(p *Case) {
-		source := corev1.VolumeSource{PersistentVolumeClaim: &corev1.PersistentVolumeClaimVolumeSource{ClaimName: "data"}}
-		p.Blue.Template.Spec.Volumes = []corev1.Volume{{VolumeSource: source}}
-	}
-	withoutPods := func(p *Case) {
-		p.Blue.Replicas = 0
-		p.Blue.Pods = nil
-	}
-	isDeleted := func(p *Case, s *State) any {
-		s.keepDependencies(&v1alpha2.ReleaseStatus{})
-		return len(s.Output().LastActions) == 1
-	}
-	tables.Answer(t, dropped, isDeleted, []Row{
-		{"no workload mounts it", AsIs, "true"},
-		{"Pods mount it", mounted, "false"},
-		{"these Pods have ended", All(mounted, withoutPods), "true"},
 	})
 }
 
