@@ -147,11 +147,24 @@ func (u *State) endOfUninstall() time.Time {
 	return time.Time{}
 }
 
-// isLeftByItsTool reports whether a Service exists only because of the operator's marks, and may be deleted now.
-//
-//guard:i17
+// isLeftByItsTool reports whether a Service exists only because of the operator's marks, and may be deleted now. A user can list another
+// team's Service without an approval, and forge its marks. So only a Service that approvers have seen ends with the application.
 func (u *State) isLeftByItsTool(svc *world.Service) bool {
-	return u.in.LeaveRequester() == "" && (svc.Presence == pruning.Gone || u.applicationHasEnded())
+	endsWithApplication := u.applicationHasEnded() && u.wasShownToApprovers(svc)
+	return u.in.LeaveRequester() == "" && (svc.Presence == pruning.Gone || endsWithApplication)
+}
+
+// wasShownToApprovers reports whether a promotion has listed or removed a Service, even if it was rolled back.
+func (u *State) wasShownToApprovers(svc *world.Service) bool {
+	status := &u.in.Release.Status
+	promoted := status.PromotedRevisions()
+	if status.RolledBack != nil {
+		promoted = append(promoted, &status.RolledBack.RevisionStatus)
+	}
+	return slices.ContainsFunc(promoted, func(content *v1alpha2.RevisionStatus) bool {
+		stored := cmp.Or(u.in.StoredRevision(content.Digest), &revision.Stored{})
+		return v1alpha2.HasService(stored.Spec.Services, svc.Name) || slices.Contains(content.RemovedServices, svc.Name)
+	})
 }
 
 // applicationHasEnded reports whether an uninstall has deleted everything that it could: the sources, and all routed Services but those

@@ -23,7 +23,15 @@ func TestWhenAnUninstallHasEndedTheApplication(t *testing.T) {
 		p.Source = world.Source{Gone: true}
 		p.Release.Spec.Services = ServiceRefs("shop", "admin")
 		p.Status.Active.PortHashes = map[string]string{"shop": "p", "admin": "p"}
+		p.StoredRevision("d1").Spec.Services = ServiceRefs("shop", "admin")
 	})
+	unapproved := func(p *Case) { p.StoredRevision("d1").Spec.Services = ServiceRefs("shop") }
+	rolledBack := func(p *Case) {
+		ReplacedStored(p)
+		p.StoredRevision("d0").Spec.Services = ServiceRefs("shop", "admin")
+		p.Status.RolledBack = &v1alpha2.RolledBackStatus{RevisionStatus: *p.Status.Active.Retired}
+		p.Status.Active.Retired = nil
+	}
 	leftOver := func(p *Case) { p.Release.Spec.Services = ServiceRefs("shop") }
 	shopExists := func(p *Case) { p.Services[0] = BlueService("shop") }
 	shopIsUnrouted := func(p *Case) { p.Status.Active.Services = Routed("admin") }
@@ -31,7 +39,11 @@ func TestWhenAnUninstallHasEndedTheApplication(t *testing.T) {
 	ask := func(p *Case, s *State) any { return s.isLeftByItsTool(p.Service("admin")) }
 	tables.Answer(t, uninstalled, ask, []Row{
 		{"only a marked Service remains", AsIs, "true"},
-		{"Helm does not know a Service that a rollback has left", All(markedFor(application.Helm), leftOver), "true"},
+		{"Helm does not know a Service that a rollback has left",
+			All(markedFor(application.Helm), leftOver, unapproved, rolledBack), "true"},
+		{"a user has listed it without an approval", unapproved, "false"},
+		{"a promotion has removed it",
+			All(unapproved, leftOver, func(p *Case) { p.Status.Active.RemovedServices = []string{"admin"} }), "true"},
 		{"Helm would have deleted a listed Service", markedFor(application.Helm), "false"},
 		{"the marks are not from the operator", func(p *Case) { p.Services[1].Marks.Added = nil }, "false"},
 		{"a source remains", Referencing, "false"},
