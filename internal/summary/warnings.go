@@ -128,7 +128,8 @@ func changesPods(before, after *revision.Revision, workload *v1alpha2.Workload) 
 	return earlier == nil || !equality.Semantic.DeepEqual(before.Render(earlier).Template, after.Render(workload).Template)
 }
 
-const removesService = "Removes Service %s from the Release, so it is no longer protected and can be deleted"
+const removesService = "Removes Service %s from the Release, so it is no longer protected, " +
+	"and will be deleted if the chart no longer has it"
 
 // compareRoutes warns of each Service that a promotion adds, retargets or removes.
 //
