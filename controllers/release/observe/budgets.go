@@ -9,6 +9,7 @@ import (
 	"maps"
 	"slices"
 
+	appsv1 "k8s.io/api/apps/v1"
 	policyv1 "k8s.io/api/policy/v1"
 	"k8s.io/apimachinery/pkg/api/equality"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -19,6 +20,7 @@ import (
 	"github.com/countersign/countersign/controllers/release/caches"
 	"github.com/countersign/countersign/internal/revision/resolved"
 	"github.com/countersign/countersign/internal/rollout/world"
+	"github.com/countersign/countersign/internal/server/paging"
 	"github.com/countersign/countersign/internal/workload/budget"
 )
 
@@ -26,7 +28,7 @@ import (
 const maxSharedBudgets = 32
 
 // findSharedBudgets finds the PodDisruptionBudgets that people wrote for a workload, and that would also count its idle color
-// or the Pods of pre-promotion Jobs.
+// or the Pods of pre-promotion Jobs. It also finds those that the operator has narrowed earlier.
 func (o *Observer) findSharedBudgets(ctx context.Context, w *world.World) error {
 	rel := &w.Release
 	byName := map[string]world.Budget{}
@@ -37,12 +39,13 @@ func (o *Observer) findSharedBudgets(ctx context.Context, w *world.World) error 
 		}
 		for i := range list.Items {
 			found := &list.Items[i]
-			if found.DeletionTimestamp != nil || !selectsIdlePods(found, w) {
+			idle := found.Annotations[budget.AnnotationPrefix+rel.Name]
+			if found.DeletionTimestamp != nil || (idle == "" && !selectsIdlePods(found, w)) {
 				continue
 			}
 			byName[found.Name] = world.Budget{
 				Name:              found.Name,
-				Idle:              found.Annotations[budget.AnnotationPrefix+rel.Name],
+				Idle:              idle,
 				SelectorIsCurrent: equality.Semantic.DeepEqual(found.Spec.Selector, budget.Selector(found)),
 			}
 		}
@@ -50,7 +53,43 @@ func (o *Observer) findSharedBudgets(ctx context.Context, w *world.World) error 
 	for _, name := range slices.Sorted(maps.Keys(byName))[:min(len(byName), maxSharedBudgets)] {
 		w.SharedBudgets = append(w.SharedBudgets, byName[name])
 	}
+	return o.findExclusiveHashes(ctx, w)
+}
+
+// findExclusiveHashes finds the adopted Pods that a budget can leave out by their pod-template-hash. A user can give her ReplicaSet the
+// hash of another team's Pods, which would then lose their budget.
+func (o *Observer) findExclusiveHashes(ctx context.Context, w *world.World) error {
+	if len(w.SharedBudgets) == 0 || w.Release.Status.Adopted == nil {
+		return nil
+	}
+	for _, adopted := range w.Release.Status.Adopted.Deployments {
+		isExclusive, err := o.hasExclusiveHash(ctx, w.Release.Namespace, adopted)
+		if err != nil {
+			return err
+		}
+		if isExclusive {
+			w.ExclusiveHashes = append(w.ExclusiveHashes, adopted.PodTemplateHash)
+		}
+	}
 	return nil
+}
+
+func (o *Observer) hasExclusiveHash(ctx context.Context, namespace string, adopted v1alpha2.AdoptedDeployment) (bool, error) {
+	if adopted.PodTemplateHash == "" {
+		return false, nil
+	}
+	sameHash := labels.SelectorFromSet(labels.Set{appsv1.DefaultDeploymentUniqueLabelKey: adopted.PodTemplateHash})
+	filter := &client.ListOptions{Namespace: namespace, LabelSelector: sameHash}
+	limits := paging.Limits{PageSize: replicaSetsAtOnce}
+	for set, err := range paging.List[*appsv1.ReplicaSet](ctx, o.Live, &appsv1.ReplicaSetList{}, limits, filter) {
+		if err != nil {
+			return false, fmt.Errorf("list the ReplicaSets with the hash of Deployment %s/%s: %w", namespace, adopted.Name, err)
+		}
+		if owner := metav1.GetControllerOfNoCopy(set); owner == nil || owner.Name != adopted.Name {
+			return false, nil
+		}
+	}
+	return true, nil
 }
 
 // selectsIdlePods reports whether the selector that people wrote matches the Pods of a color without asking for that color, or the

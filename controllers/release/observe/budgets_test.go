@@ -4,11 +4,14 @@
 package observe_test
 
 import (
+	"fmt"
 	"testing"
 
+	appsv1 "k8s.io/api/apps/v1"
 	policyv1 "k8s.io/api/policy/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/intstr"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/countersign/countersign/api/v1alpha2"
 )
@@ -60,5 +63,30 @@ func TestTheBudgetOfAnInPlaceWorkloadWouldCountSteps(t *testing.T) {
 	rel.Spec.PrePromotionJobs = []v1alpha2.PrePromotionJob{{Name: "migrate", Args: []string{"migrate"}}}
 	if found := look(t, observer(r, r, nil, key), rel).SharedBudgets; len(found) != 1 || found[0].Name != "shop" {
 		t.Errorf("with a step, it finds %v", found)
+	}
+}
+
+func TestABudgetLeavesOutOnlyAHashThatNoOtherDeploymentHas(t *testing.T) {
+	withHash := func(deployment string) client.Object {
+		set := &appsv1.ReplicaSet{ObjectMeta: meta(deployment + "-abc")}
+		set.Labels = map[string]string{appsv1.DefaultDeploymentUniqueLabelKey: "abc"}
+		set.OwnerReferences = []metav1.OwnerReference{{Kind: "Deployment", Name: deployment, Controller: new(true)}}
+		return set
+	}
+	// This budget no longer selects a Pod of the Release, but still leaves some out.
+	narrowed := &policyv1.PodDisruptionBudget{ObjectMeta: meta("db")}
+	narrowed.Annotations = map[string]string{"idle.countersign.dev/shop": "pod-template-hash=abc"}
+	narrowed.Spec.Selector = &metav1.LabelSelector{MatchLabels: map[string]string{"app": "db"}}
+	rel := release()
+	rel.Status.Adopted = &v1alpha2.AdoptedStatus{Deployments: []v1alpha2.AdoptedDeployment{{Name: "shop", PodTemplateHash: "abc"}}}
+
+	for want, objects := range map[string][]client.Object{
+		"[abc]": {narrowed.DeepCopy(), withHash("shop")},
+		"[]":    {narrowed.DeepCopy(), withHash("shop"), withHash("db")},
+	} {
+		r := newReader(t, objects...)
+		if w := look(t, observer(r, r, nil, key), rel); fmt.Sprint(w.ExclusiveHashes) != want || len(w.SharedBudgets) != 1 {
+			t.Errorf("got the hashes %v for %v, want %s for one budget", w.ExclusiveHashes, w.SharedBudgets, want)
+		}
 	}
 }

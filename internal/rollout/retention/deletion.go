@@ -99,10 +99,20 @@ func (u *State) cleanUp() {
 	u.deleteJobs()
 	u.deleteHooksIfUninstalled()
 	u.leaveDependencies()
+	u.leaveBudgets()
 	u.leaveRevisions(protectedDeployments)
 
 	if !waitsForPods && !u.awaitsVerification(staying) {
 		u.out.Do(effect.RemoveFinalizer{})
+	}
+}
+
+// leaveBudgets lets the PodDisruptionBudgets count all Pods again, because later Pods can have the hash of the adopted ones.
+func (u *State) leaveBudgets() {
+	for _, shared := range u.in.SharedBudgets {
+		if shared.Idle != "" {
+			u.out.Do(effect.NarrowBudget{Name: shared.Name})
+		}
 	}
 }
 

@@ -141,7 +141,7 @@ func (u *State) narrowBudgets() {
 	case u.serving.Active != nil:
 		idle = []v1alpha2.Color{u.serving.Active.Color.Other()}
 		for _, adopted := range cmp.Or(u.serving.Adoption.Status, &v1alpha2.AdoptedStatus{}).Deployments {
-			if adopted.PodTemplateHash != "" && world.HasPromoted(u.serving.Active, adopted.Name) {
+			if slices.Contains(u.in.ExclusiveHashes, adopted.PodTemplateHash) && world.HasPromoted(u.serving.Active, adopted.Name) {
 				idleReplicaSets = append(idleReplicaSets, adopted.PodTemplateHash)
 			}
 		}

@@ -121,6 +121,8 @@ type Workloads struct {
 	CopiesInUse []v1alpha2.ConfigRef
 	// SharedBudgets are the user-defined PDBs that select the Pods of both colors, sorted by name.
 	SharedBudgets []Budget
+	// ExclusiveHashes are the values of pod-template-hash that only adopted Pods have. They are read only for SharedBudgets.
+	ExclusiveHashes []string
 	// PrunedObjects has the objects that a promoted revision needs, and that a deployment tool may have pruned. The value
 	// is true if the object is gone.
 	PrunedObjects map[ObjectName]bool
