@@ -61,6 +61,32 @@ func (w *Webhook) checkNewlyNamedObjects(ctx context.Context, r *request) error 
 	return nil
 }
 
+// limitRestores records which of ConfigMaps and Secrets the user who adopts a workload may not create. If such an object is deleted before
+// the first promotion, the operator would create it again, and so undo a revocation. A denial would stop each developer whose Pods use a
+// Secret of the platform team.
+func (w *Webhook) limitRestores(ctx context.Context, r *request) error {
+	r.restoreAnnotation(v1alpha2.NeverRestoreAnnotation)
+	isPromoted := r.old != nil && r.old.Status.Active != nil
+	if isPromoted || len(r.newReferences()) == 0 {
+		return nil
+	}
+	var kinds []string
+	for _, kind := range []string{string(v1alpha2.ConfigMap), string(v1alpha2.Secret)} {
+		create := authorizationv1.ResourceAttributes{Namespace: r.new.Namespace, Verb: "create", Resource: strings.ToLower(kind) + "s"}
+		allowed, err := w.Access.May(ctx, r.rbacUser(), create)
+		if err != nil {
+			return err
+		}
+		if !allowed || strings.Contains(r.annotations[v1alpha2.NeverRestoreAnnotation], kind) {
+			kinds = append(kinds, kind)
+		}
+	}
+	if len(kinds) > 0 {
+		r.annotations[v1alpha2.NeverRestoreAnnotation] = strings.Join(kinds, ",")
+	}
+	return nil
+}
+
 // newServices returns the Services and preview Services that the previous spec does not name.
 //
 //guard:i18

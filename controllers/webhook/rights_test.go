@@ -75,6 +75,43 @@ func TestNamedObjects(t *testing.T) {
 	})
 }
 
+// withoutResource is an RBAC that allows everything except for one resource.
+type withoutResource struct {
+	allowed
+	resource string
+}
+
+func (w withoutResource) May(_ context.Context, _ access.Person, what authorizationv1.ResourceAttributes) (bool, error) {
+	return what.Resource != w.resource, nil
+}
+
+func TestTheOperatorRestoresOnlyWhatTheAdoptingUserMayCreate(t *testing.T) {
+	const key = v1alpha2.NeverRestoreAnnotation
+	adopts := func(rel *v1alpha2.Release) { rel.Spec.Workloads = []v1alpha2.WorkloadRef{{Name: "shop"}} }
+	limited := stored(t, set(key, "Secret"))
+	for name, c := range map[string]struct {
+		was         *v1alpha2.Release
+		change      func(*v1alpha2.Release)
+		lacks, want string
+	}{
+		"she may create both":        {stored(t), adopts, "", ""},
+		"she may not create Secrets": {stored(t), adopts, "secrets", "Secret"},
+		"she adopts nothing":         {stored(t), image("shop:2"), "secrets", ""},
+		"she removes the annotation": {limited, func(rel *v1alpha2.Release) { delete(rel.Annotations, key) }, "secrets", "Secret"},
+		"another user adopts more":   {limited, adopts, "configmaps", "ConfigMap,Secret"},
+	} {
+		w := webhook(t, prod())
+		w.Access = withoutResource{resource: c.lacks}
+		now := c.was.DeepCopy()
+		c.change(now)
+		req := updating(t, person(dev), c.was, now)
+		response := w.Handle(t.Context(), req)
+		if got := patched(t, req.Object.Raw, response).Annotations[key]; !response.Allowed || got != c.want {
+			t.Errorf("%s: got %q (%+v), want %q", name, got, response.Result, c.want)
+		}
+	}
+}
+
 // votersOnly is an RBAC that denies every update.
 type votersOnly struct{ allowed }
 

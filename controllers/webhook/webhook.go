@@ -248,6 +248,7 @@ func (w *Webhook) stepsFor(ctx context.Context, r *request) ([]reviewStep, error
 		w.admitCommands,
 		w.updateAuthors,
 		w.confirmRestore,
+		w.limitRestores,
 
 		// Can the new revision run?
 		w.checkRequirements,

@@ -109,3 +109,23 @@ END`, true)
 	s.awaitWarning(t, "ServiceAccount db-account", "pod/db still use it")
 	awaitMarks(0)
 }
+
+func TestARevokedSecretOfTheAdoptedPodsStaysDeleted(t *testing.T) {
+	sharedPool.join(t)
+	s := openAuthorsShop(t, "deployments,services,configmaps")
+	s.says(t, "admin", "kubectl create secret generic login --from-literal=a=b && "+
+		"kubectl create configmap settings --from-literal=a=b", true)
+	s.adopt(t, fieldsOf{"volumes": []any{
+		fieldsOf{"name": "login", "secret": fieldsOf{"secretName": "login"}},
+		fieldsOf{"name": "settings", "configMap": fieldsOf{"name": "settings"}},
+	}})
+	number := s.Await(t, "the snapshots exist", func(r *v1alpha2.Release) bool { return r.Status.AdoptedDigest != "" }).Status.RevisionNumber
+	s.says(t, "admin", s.asTenant("kubectl annotate release shop "+v1alpha2.NeverRestoreAnnotation+"-"), true)
+	s.Apply(t, "tenant", s.deployment(t, "shop", "v2"))
+	s.AwaitCandidateAfter(t, number)
+
+	s.says(t, "admin", "kubectl delete secret/login configmap/settings", true)
+	s.awaitWarning(t, "Secret login was deleted", "does not restore it")
+	s.says(t, "admin", "kubectl wait --for=create configmap/settings --timeout="+framework.Timeout.String(), true)
+	s.says(t, "admin", "kubectl get secret login", false, "NotFound")
+}

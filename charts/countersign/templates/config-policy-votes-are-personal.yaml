@@ -186,7 +186,7 @@ spec:
       variables.changed.all(k, !(k in variables.newAnnotations) || k.matches(
       r'^((receipts\.|comments\.)?approvals|(receipts\.)?(break-glass|reviews))\.countersign\.dev/|^(receipts\.)?countersign\.dev/(authors|restore)$|' +
       r'^countersign\.dev/(rollback|reinstate|abort|retry|restart|leave|end-observation)(-by)?$|^countersign\.dev/deferred-replicas$|' +
-      r'^receipts\.countersign\.dev/deletions$'))
+      r'^receipts\.countersign\.dev/deletions$|^countersign\.dev/never-restore$'))
     messageExpression: >-
       'Countersign does not know the annotation ' + variables.changed.filter(k, k in variables.newAnnotations)[0] + ' of a ' +
       'Release: use approvals.countersign.dev/<name> to vote, or countersign.dev/rollback, reinstate, abort, retry or restart'

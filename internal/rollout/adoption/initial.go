@@ -6,6 +6,7 @@ package adoption
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/countersign/countersign/api/v1alpha2"
 	"github.com/countersign/countersign/internal/approval"
@@ -142,7 +143,13 @@ func (p *planner) restoreDeletedOriginals() {
 		}
 	}
 	for _, config := range p.in.InitialRevision.CopiesOfDeletedOriginals {
-		if len(owners) > 0 && p.in.CopyIsUsable(config) {
+		switch {
+		case len(owners) == 0:
+		case strings.Contains(p.in.Release.Annotations[v1alpha2.NeverRestoreAnnotation], string(config.Kind)):
+			p.out.Warn("%s %s was deleted, so Kubernetes cannot replace the adopted Pods. The operator does not restore it, "+
+				"because the user who adopted them may not create it", config.Kind, config.Name).
+				Advise("Recreate it, unless it was deleted on purpose")
+		case p.in.CopyIsUsable(config):
 			p.out.DoLater(effect.RestoreOriginal{ConfigSnapshot: config, Owners: owners})
 			p.out.RecordWarningEvent(effect.EventConfigRestored, fmt.Sprintf(
 				"%s %s was deleted, but the adopted Pods use it until the first promotion. The operator restores it from its snapshot",

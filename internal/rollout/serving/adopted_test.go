@@ -92,6 +92,10 @@ func TestRecordingTheAdoptedDeployment(t *testing.T) {
 		{"a tool has deleted a ConfigMap of the old Pods", All(WithCopy, func(p *Case) {
 			p.InitialRevision.CopiesOfDeletedOriginals, p.Source.ReplicaSets = SettingsOnly, []world.ReplicaSet{{}}
 		}), "RestoreOriginal, event ConfigRestored, wake 30s"},
+		{"their user may not create it", All(WithCopy, Requested(v1alpha2.NeverRestoreAnnotation, "ConfigMap"), func(p *Case) {
+			p.InitialRevision.CopiesOfDeletedOriginals, p.Source.ReplicaSets = SettingsOnly, []world.ReplicaSet{{}}
+		}), "warn ConfigMap settings was deleted, so Kubernetes cannot replace the adopted Pods. The operator does not restore it, " +
+			"because the user who adopted them may not create it, wake 30s"},
 		{"a selector is too large for the status", func(p *Case) {
 			p.Services[0].Selector = map[string]string{}
 			for i := range adoption.SelectorLimit + 1 {
