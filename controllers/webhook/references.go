@@ -124,8 +124,21 @@ func (w *Webhook) checkWorkloads(ctx context.Context, r *request) error {
 			return deny("Named", "You cannot add %s to Release %s, because its %s %s belongs to Release %s.\n"+
 				"Give it another name.", workload.Name, r.new.Name, kind, name, owner)
 		}
+		if err := w.checkTakeover(ctx, r, workload.Slot(v1alpha2.Blue), object); err != nil {
+			return err
+		}
 	}
 	return nil
+}
+
+// checkTakeover requires the permission to update an object that an earlier Release has left to its team. The operator would overwrite it,
+// and no diff shows that.
+func (w *Webhook) checkTakeover(ctx context.Context, r *request, slot v1alpha2.Slot, object client.Object) error {
+	isAbandoned := object.GetLabels()[v1alpha2.ReleaseLabel] == "" && v1alpha2.SlotOf(slot.Kind, object.GetLabels()) == slot
+	if !isAbandoned {
+		return nil
+	}
+	return w.checkUpdateOfWorkload(ctx, r, v1alpha2.WorkloadSpec{Kind: slot.Kind, Source: object.GetName()})
 }
 
 // checkReference denies an object of another Release. It warns about a missing one, and about runs that a CronJob will miss.

@@ -45,11 +45,7 @@ func (w *Webhook) checkNewlyNamedObjects(ctx context.Context, r *request) error 
 		}
 	}
 	for _, ref := range r.newReferences() {
-		group := "apps"
-		if ref.Kind == v1alpha2.CronJobKind {
-			group = "batch"
-		}
-		if err := w.checkUpdate(ctx, r, group, ref.Resource(), ref.Source); err != nil {
+		if err := w.checkUpdateOfWorkload(ctx, r, ref); err != nil {
 			return err
 		}
 	}
@@ -109,6 +105,14 @@ func (r *request) newServices() (names []string) {
 }
 
 //guard:i18
+func (w *Webhook) checkUpdateOfWorkload(ctx context.Context, r *request, ref v1alpha2.WorkloadSpec) error {
+	group := "apps"
+	if ref.Kind == v1alpha2.CronJobKind {
+		group = "batch"
+	}
+	return w.checkUpdate(ctx, r, group, ref.Resource(), ref.Source)
+}
+
 func (w *Webhook) checkUpdate(ctx context.Context, r *request, group, resource, name string) error {
 	allowed, err := w.mayUpdate(ctx, r, authorizationv1.ResourceAttributes{Group: group, Resource: resource, Name: name})
 	if err != nil || allowed {

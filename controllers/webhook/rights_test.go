@@ -7,6 +7,7 @@ import (
 	"context"
 	"testing"
 
+	appsv1 "k8s.io/api/apps/v1"
 	authorizationv1 "k8s.io/api/authorization/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
@@ -108,6 +109,40 @@ func TestTheOperatorRestoresOnlyWhatTheAdoptingUserMayCreate(t *testing.T) {
 		response := w.Handle(t.Context(), req)
 		if got := patched(t, req.Object.Raw, response).Annotations[key]; !response.Allowed || got != c.want {
 			t.Errorf("%s: got %q (%+v), want %q", name, got, response.Result, c.want)
+		}
+	}
+}
+
+// withoutDeployment is an RBAC that denies the update of one Deployment.
+type withoutDeployment struct {
+	allowed
+	name string
+}
+
+func (w withoutDeployment) May(_ context.Context, _ access.Person, what authorizationv1.ResourceAttributes) (bool, error) {
+	return what.Resource != "deployments" || (what.Name != "" && what.Name != w.name), nil
+}
+
+func TestTakingOverAnAbandonedWorkloadNeedsThePermission(t *testing.T) {
+	abandoned := map[string]string{v1alpha2.InPlaceLabel: "mail"}
+	protected := map[string]string{v1alpha2.InPlaceLabel: "mail", v1alpha2.ReleaseLabel: "shop"}
+	for name, c := range map[string]struct {
+		labels         map[string]string
+		lacks, refused string
+	}{
+		"she may update it":               {abandoned, "other", ""},
+		"she may not":                     {abandoned, "mail-active", "Named"},
+		"the operator would not touch it": {nil, "mail-active", ""},
+		"her Release has left it":         {protected, "mail-active", ""},
+	} {
+		was := stored(t)
+		now := was.DeepCopy()
+		now.Spec.Workloads = []v1alpha2.WorkloadRef{{Name: "mail", Strategy: v1alpha2.InPlace}}
+		left := metav1.ObjectMeta{Namespace: was.Namespace, Name: "mail-active", Labels: c.labels}
+		w := webhook(t, prod(), &appsv1.Deployment{ObjectMeta: left})
+		w.Access = withoutDeployment{name: c.lacks}
+		if response, reason := w.reviewRelease(t.Context(), updating(t, person(dev), was, now)); reason != c.refused {
+			t.Errorf("%s: got %q (%+v), want %q", name, reason, response.Result, c.refused)
 		}
 	}
 }
