@@ -51,6 +51,8 @@ type inspection struct {
 	selectors map[types.UID]map[string]string
 	// replicaSets has the selector of each ReplicaSet of those Deployments.
 	replicaSets map[types.UID]*metav1.LabelSelector
+	// releaseOfReplicaSet has the Release in the Pod labels of each ReplicaSet, or an empty string.
+	releaseOfReplicaSet map[types.UID]string
 	// untrustedNames has the content hashes and the names of copies that the objects use, and the names of CronJobs.
 	untrustedNames map[string]bool
 	// blockingObject is the first object that people have to delete, such as replicaset/old.
@@ -66,10 +68,11 @@ func (r *Reconciler) inspectNamespace(ctx context.Context, index *v1alpha2.Relea
 		return err
 	}
 	in := inspection{
-		hasActiveRevision: map[string]bool{},
-		selectors:         map[types.UID]map[string]string{},
-		replicaSets:       map[types.UID]*metav1.LabelSelector{},
-		untrustedNames:    map[string]bool{},
+		hasActiveRevision:   map[string]bool{},
+		selectors:           map[types.UID]map[string]string{},
+		replicaSets:         map[types.UID]*metav1.LabelSelector{},
+		releaseOfReplicaSet: map[types.UID]string{},
+		untrustedNames:      map[string]bool{},
 	}
 	for i := range releases.Items {
 		rel := &v1alpha2.Release{} // the list has only an outline of a large Release
@@ -119,6 +122,7 @@ func (in *inspection) inspectObject(ctx context.Context, c client.Writer, o runt
 		}
 		in.addFinding("deployment/"+o.Name, o.Spec.Template.Labels, regular, nil)
 	case *appsv1.ReplicaSet:
+		in.releaseOfReplicaSet[o.UID] = o.Spec.Template.Labels[v1alpha2.ReleaseLabel]
 		regular := in.isRegularReplicaSet(o)
 		if regular && o.DeletionTimestamp == nil {
 			in.replicaSets[o.UID] = o.Spec.Selector
@@ -145,7 +149,8 @@ func (in *inspection) inspectObject(ctx context.Context, c client.Writer, o runt
 		}
 		getsNoTraffic := o.Labels[v1alpha2.ColorLabel] == "" && o.Labels[v1alpha2.RoutableLabel] == ""
 		belongsToCheck := getsNoTraffic && in.hasActiveRevision[o.Labels[v1alpha2.ReleaseLabel]]
-		in.addFinding("pod/"+o.Name, o.Labels, in.willBeReplaced(o) || belongsToCheck, copies)
+		regular := (in.willBeReplaced(o) || belongsToCheck) && !in.namesForeignReplicaSet(o)
+		in.addFinding("pod/"+o.Name, o.Labels, regular, copies)
 	}
 	return nil
 }
@@ -154,6 +159,14 @@ func (in *inspection) inspectObject(ctx context.Context, c client.Writer, o runt
 func (in *inspection) namesNewRelease(labels map[string]string) bool {
 	release, hasReleaseLabel := labels[v1alpha2.ReleaseLabel]
 	return hasReleaseLabel && !in.hasActiveRevision[release]
+}
+
+// namesForeignReplicaSet reports whether the controller of a Pod is a ReplicaSet outside its Release. The author of the Pod can choose
+// that owner, and the operator would delete it together with an unapproved Pod.
+func (in *inspection) namesForeignReplicaSet(pod *corev1.Pod) bool {
+	owner := cmp.Or(metav1.GetControllerOfNoCopy(pod), &metav1.OwnerReference{})
+	release, exists := in.releaseOfReplicaSet[owner.UID]
+	return exists && release != pod.Labels[v1alpha2.ReleaseLabel]
 }
 
 // willBeReplaced reports whether the next revision in its slot terminates a Pod. A candidate waits for all earlier Pods of its

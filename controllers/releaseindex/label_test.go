@@ -108,6 +108,10 @@ func TestInspection(t *testing.T) {
 	mailSet.OwnerReferences[0].Name = "mail-active"
 	mailPod := pod(mail)
 	mailPod.OwnerReferences = []metav1.OwnerReference{*metav1.NewControllerRef(mailSet, appsv1.SchemeGroupVersion.WithKind("ReplicaSet"))}
+	ofOtherTeam := set(app, app, false)
+	ofOtherTeam.Spec.Template.Labels = app
+	bait := pod(pods)
+	bait.OwnerReferences = mailPod.OwnerReferences
 	scheduled := map[string]string{v1alpha2.ReleaseLabel: "shop", v1alpha2.CronJobLabel: "mail"}
 	cronJob := func(name string, podLabels map[string]string) *batchv1.CronJob {
 		c := &batchv1.CronJob{ObjectMeta: named(name, nil)}
@@ -127,6 +131,7 @@ func TestInspection(t *testing.T) {
 		"a CronJob that a Service can select": {objects: []client.Object{cronJob("mail-active", mail)}, planted: "cronjob/mail-active"},
 		"an in-place Pod without an owner":    {objects: []client.Object{pod(mail)}, planted: "pod/pod"},
 		"an in-place Pod with a forged owner": {objects: []client.Object{mailPod}, planted: "pod/pod"},
+		"a Pod that names a foreign owner":    {objects: []client.Object{ofOtherTeam, bait}, planted: "pod/pod"},
 		"a worker that a Service can select":  {objects: []client.Object{deployment("mail-active", mail, routable)}, planted: "deployment/mail-active"},
 		"a CronJob with another name":         {objects: []client.Object{cronJob("mine", scheduled)}, planted: "cronjob/mine"},
 		"a Deployment with another name":      {objects: []client.Object{deployment("mine", blue, pods)}, planted: "deployment/mine"},
