@@ -12,7 +12,8 @@ rules:
   verbs: [get, list, watch, patch]
 - apiGroups: [countersign.dev]
   resources: [releases/status]
-  verbs: [patch, update]
+  verbs: [patch]
+# The admission plugin OwnerReferencesPermissionEnforcement requires this for the owner references of Jobs.
 - apiGroups: [countersign.dev]
   resources: [releases/finalizers]
   verbs: [update]

@@ -11,6 +11,7 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/countersign/countersign/api/v1alpha2"
 	"github.com/countersign/countersign/test/framework"
@@ -54,7 +55,9 @@ func (s *shop) write(t *testing.T, who, subresource string, change func(*unstruc
 		t.Fatal(err)
 	}
 	change(o)
-	_, err = client.Update(framework.Context(), o, metav1.UpdateOptions{}, subresource)
+	patch, err := o.MarshalJSON()
+	framework.Must(t, err)
+	_, err = client.Patch(framework.Context(), shopName, types.MergePatchType, patch, metav1.PatchOptions{}, subresource)
 	return err
 }
 

@@ -121,7 +121,7 @@ func statusRules() []rule {
 				change: set("status.replicas", int64(7))},
 		},
 		admitted: []attempt{{what: "the operator changes the status", who: "operator", on: "releases/shop/status",
-			change: set("status.replicas", int64(7))}},
+			change: set("status.replicas", int64(7)), not: []string{"update"}}},
 	}, {
 		policy: statusPolicy, row: "sec/18",
 		says: " a ReleaseIndex, because only the operator may",

@@ -93,7 +93,7 @@ var rights = map[string][]string{
 		"cluster: patch batch/jobs/status",
 		"cluster: patch countersign.dev/approvalpolicies/status",
 		"cluster: patch countersign.dev/checktemplates/status",
-		"cluster: patch,update countersign.dev/releases/status",
+		"cluster: patch countersign.dev/releases/status",
 		"cluster: update countersign.dev/releases/finalizers",
 		"countersign-probe: create countersign.dev/releases",
 		"countersign-probe: impersonate /serviceaccounts [countersign-probe]",

@@ -9,6 +9,7 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/countersign/countersign/test/framework"
 )
@@ -36,8 +37,10 @@ func tryStatus(t *testing.T, plane *controlPlane, o *unstructured.Unstructured) 
 	write := func(change func(*unstructured.Unstructured)) error {
 		wanted := stored.DeepCopy()
 		change(wanted)
-		_, err := client.Update(framework.Context(), wanted, metav1.UpdateOptions{DryRun: dryRun, FieldValidation: metav1.FieldValidationStrict},
-			"status")
+		patch, err := wanted.MarshalJSON()
+		framework.Must(t, err)
+		options := metav1.PatchOptions{DryRun: dryRun, FieldValidation: metav1.FieldValidationStrict}
+		_, err = client.Patch(framework.Context(), wanted.GetName(), types.MergePatchType, patch, options, "status")
 		return err
 	}
 	if err := write(fullStatus); err != nil {

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"golang.org/x/sync/errgroup"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/countersign/countersign/test/framework"
 )
@@ -42,7 +43,7 @@ func BenchmarkPages(b *testing.B) {
 			if i%20 == 19 {
 				release.Status = *waiting.Status.DeepCopy()
 			}
-			return operator.Status().Update(b.Context(), release)
+			return operator.Status().Patch(b.Context(), release, client.Merge)
 		})
 	}
 	framework.Must(b, creating.Wait())
