@@ -28,9 +28,9 @@ func (s apiShop) tryCreate(user string, service *unstructured.Unstructured) erro
 	return err
 }
 
-// padded fills the annotations of a Service, so that the API server would reject one more.
+// padded fills the annotations of a Service, except for the room that the webhook needs.
 func padded(service *unstructured.Unstructured) *unstructured.Unstructured {
-	service.SetAnnotations(map[string]string{"a": strings.Repeat("x", 256<<10-4)})
+	service.SetAnnotations(map[string]string{"a": strings.Repeat("x", 250<<10)})
 	return service
 }
 
@@ -38,12 +38,15 @@ func padded(service *unstructured.Unstructured) *unstructured.Unstructured {
 func (s apiShop) leadsNowhere(t *testing.T, service string) {
 	t.Helper()
 	s.awaitEndpoints(t, service)
-	framework.Consistently(t, 3*time.Second, "Service "+service+" selects no Pods", func() error {
-		if selector := s.serviceNamed(t, service).Spec.Selector; selector[v1alpha2.ColorLabel] != v1alpha2.ColorNone {
-			return fmt.Errorf("it selects %v", selector)
-		}
-		return nil
-	})
+	framework.Consistently(t, 3*time.Second, "Service "+service+" selects no Pods", func() error { return s.selectsNoPods(t, service) })
+}
+
+func (s apiShop) selectsNoPods(t *testing.T, service string) error {
+	t.Helper()
+	if selector := s.serviceNamed(t, service).Spec.Selector; selector[v1alpha2.ColorLabel] != v1alpha2.ColorNone {
+		return fmt.Errorf("it selects %v", selector)
+	}
+	return nil
 }
 
 func TestTheServiceOfAnAbsentWorkloadIsReserved(t *testing.T) {
@@ -54,7 +57,7 @@ func TestTheServiceOfAnAbsentWorkloadIsReserved(t *testing.T) {
 
 	t.Run("sec/1001", func(t *testing.T) {
 		framework.ExpectDenied(t, "an external name", s.tryCreate("mallory", s.externalName("api")), "Release shop lists it")
-		framework.ExpectDenied(t, "a padded Service", s.tryCreate("mallory", padded(s.service(t, "api", "api"))), "Service api")
+		framework.ExpectDenied(t, "a padded Service", s.tryCreate("mallory", padded(s.service(t, "api", "api"))), "larger than 64 KiB")
 		endpoints := s.object("v1", "Endpoints", "api", fieldsOf{}, fieldsOf{})
 		err := createBy(framework.Context(), s.admin.resource("endpoints", s.Namespace), "create", endpoints)
 		framework.ExpectDenied(t, "manual endpoints", err, "it belongs to Release shop")
@@ -104,6 +107,7 @@ func TestAReservedServiceReachesAWorkloadThatStartsEarly(t *testing.T) {
 	s.awaitEndpoints(t, "api", "api:v2")
 
 	s.Reject(t, "bob", digest)
+	framework.Eventually(t, "Service api has left the rejected workload", func() error { return s.selectsNoPods(t, "api") })
 	s.leadsNowhere(t, "api")
 }
 

@@ -15,6 +15,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/log"
 
 	"github.com/countersign/countersign/api/v1alpha2"
 	"github.com/countersign/countersign/controllers/release/caches"
@@ -53,25 +54,25 @@ func (o *Observer) findSharedBudgets(ctx context.Context, w *world.World) error 
 	for _, name := range slices.Sorted(maps.Keys(byName))[:min(len(byName), maxSharedBudgets)] {
 		w.SharedBudgets = append(w.SharedBudgets, byName[name])
 	}
-	return o.findExclusiveHashes(ctx, w)
+	o.findExclusiveHashes(ctx, w)
+	return nil
 }
 
 // findExclusiveHashes finds the adopted Pods that a budget can leave out by their pod-template-hash. A user can give her ReplicaSet the
-// hash of another team's Pods, which would then lose their budget.
-func (o *Observer) findExclusiveHashes(ctx context.Context, w *world.World) error {
+// hash of another team's Pods, which would then lose their budget. A failed read only leaves a hash out, so it delays no rollback.
+func (o *Observer) findExclusiveHashes(ctx context.Context, w *world.World) {
 	if len(w.SharedBudgets) == 0 || w.Release.Status.Adopted == nil {
-		return nil
+		return
 	}
 	for _, adopted := range w.Release.Status.Adopted.Deployments {
 		isExclusive, err := o.hasExclusiveHash(ctx, w.Release.Namespace, adopted)
 		if err != nil {
-			return err
+			log.FromContext(ctx).Error(err, "A PodDisruptionBudget keeps counting the adopted Pods")
 		}
 		if isExclusive {
 			w.ExclusiveHashes = append(w.ExclusiveHashes, adopted.PodTemplateHash)
 		}
 	}
-	return nil
 }
 
 func (o *Observer) hasExclusiveHash(ctx context.Context, namespace string, adopted v1alpha2.AdoptedDeployment) (bool, error) {

@@ -90,7 +90,7 @@ func run(into string, test bool) error {
 	return os.WriteFile(into, page, 0o644)
 }
 
-var idPattern = regexp.MustCompile(`(sec/\d{2,3})(?:\D|$)|(D\d\d)(?:[ _"]|$)`)
+var idPattern = regexp.MustCompile(`(sec/\d{2,4})(?:\D|$)|(D\d\d)(?:[ _"]|$)`)
 
 // idsIn returns the IDs in the name or the source of a test.
 func idsIn(text string) (ids []string) {

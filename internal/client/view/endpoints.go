@@ -212,9 +212,9 @@ func (c *Checkup) checkEndpoints(namespace string, e Endpoints) {
 		c.addFinding(GuardEndpoints, StateWarn, "Release %s: its images cannot be verified, because the active revision is not stored", release)
 		return
 	}
-	if tag := imageref.UnresolvedTag(approved.ResolvedSpec(), approved.Images); tag != "" {
+	if tags := imageref.UnresolvedTags(approved.ResolvedSpec(), approved.Images); len(tags) > 0 {
 		c.addFinding(GuardEndpoints, StateWarn, "Release %s: image %s was promoted without a digest, so its tag can move. "+
-			"The next release pins it", release, tag)
+			"The next release pins it", release, tags[0])
 		return
 	}
 	c.addFinding(GuardEndpoints, StatePass, "Release %s: no unapproved endpoint in Service %s",

@@ -144,15 +144,11 @@ func Pinned(image string, pinned []string) string {
 	return image
 }
 
-// UnresolvedTag returns a tag of a spec that pinned lacks, or is empty. An image that was imported into the node counts as resolved,
+// UnresolvedTags returns the tags of a spec that pinned lacks, sorted. An image that was imported into the node counts as resolved,
 // although it has no digest.
-func UnresolvedTag(spec resolved.Spec, pinned []string) string {
-	for _, tag := range MovingTags(spec, pinned) {
-		if !slices.Contains(pinned, tag) {
-			return tag
-		}
-	}
-	return ""
+func UnresolvedTags(spec resolved.Spec, pinned []string) []string {
+	isImported := func(tag string) bool { return slices.Contains(pinned, tag) }
+	return slices.DeleteFunc(MovingTags(spec, pinned), isImported)
 }
 
 // LostDigest compares the spec of a Pod before and after admission. It names the first container whose image has a digest in

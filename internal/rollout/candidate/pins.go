@@ -56,8 +56,7 @@ type pinJob struct {
 
 // unresolvedTags returns the tags of a spec that the images of the candidate lack.
 func (c *State) unresolvedTags(spec resolved.Spec) []string {
-	isImported := func(tag string) bool { return slices.Contains(c.Status.Images, tag) }
-	return slices.DeleteFunc(imageref.MovingTags(spec, c.Status.Images), isImported)
+	return imageref.UnresolvedTags(spec, c.Status.Images)
 }
 
 // unresolvedTagsOfColor returns those that a first Pod can resolve.
