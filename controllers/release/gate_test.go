@@ -168,7 +168,7 @@ func (r *rig) start() {
 	r.must(r.Client.Create(r.Context(), &discoveryv1.EndpointSlice{
 		ObjectMeta: metav1.ObjectMeta{Namespace: "prod", Name: "x", Labels: map[string]string{
 			discoveryv1.LabelServiceName: "shop-preview", discoveryv1.LabelManagedBy: caches.SliceManager,
-		}},
+		}, OwnerReferences: []metav1.OwnerReference{{Kind: "Service", Name: "shop-preview"}}},
 		Endpoints: []discoveryv1.Endpoint{{TargetRef: &corev1.ObjectReference{Kind: "Pod", Name: "shop-blue-0"}}},
 	}))
 }
@@ -391,7 +391,7 @@ func TestUnguardedEndpoints(t *testing.T) {
 		for release, promotes := range map[string]bool{"": false, "shop": true} {
 			r := newApprovedRig(t, &gate{})
 			r.must(r.Client.Create(t.Context(), &discoveryv1.EndpointSlice{ObjectMeta: metav1.ObjectMeta{
-				Namespace: "prod", Name: "old",
+				Namespace: "prod", Name: "old", OwnerReferences: []metav1.OwnerReference{{Kind: "Service", Name: "shop"}},
 				Labels: map[string]string{discoveryv1.LabelServiceName: "shop", discoveryv1.LabelManagedBy: caches.SliceManager, v1alpha2.ReleaseLabel: release},
 			}}))
 			if _, err := r.reconcile(); err != nil || slices.Contains(r.log, "patch Service shop") != promotes {

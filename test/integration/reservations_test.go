@@ -10,8 +10,10 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
+	discoveryv1 "k8s.io/api/discovery/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/countersign/countersign/api/v1alpha2"
 	"github.com/countersign/countersign/test/framework"
@@ -169,6 +171,80 @@ func TestAReturnedServiceStaysWritableForARollback(t *testing.T) {
 		s.awaitEndpoints(t, "api", "api:v1")
 		framework.Must(t, s.patch("dev", "services/api", `{"metadata":{"finalizers":null}}`))
 	})
+}
+
+func TestARollbackTakesBackAnExternalNameWithFieldsOfOtherTypes(t *testing.T) {
+	sharedPool.join(t)
+	s := openAPIShop(t)
+	restored := s.freeServiceAPI(t)
+	service := s.externalName("api")
+	set("spec.ports", []any{fieldsOf{"port": int64(80), "nodePort": int64(30043)}})(service)
+	set("spec.loadBalancerIP", "192.0.2.1")(service)
+	framework.Must(t, s.tryCreate("mallory", service))
+
+	t.Run("sec/1004", func(t *testing.T) {
+		s.RequestRollback(t, "mallory")
+		s.AwaitActive(t, restored)
+		s.awaitEndpoints(t, "api", "api:v1")
+	})
+}
+
+// leaveSliceBehind gives the name api an EndpointSlice with mallory's Pod, and no Service. It returns the resource and name of the slice.
+func (s apiShop) leaveSliceBehind(t *testing.T) string {
+	t.Helper()
+	s.startOwnPod(t, "mallory", "own")
+	s.Apply(t, "mallory", s.service(t, "api", "own"))
+	s.awaitEndpoints(t, "api", "own:unapproved")
+	orphan := metav1.DeleteOptions{PropagationPolicy: new(metav1.DeletePropagationOrphan)}
+	framework.Must(t, s.people["mallory"].resource("services", s.Namespace).Delete(framework.Context(), "api", orphan))
+	s.awaitGone(t, "services", "api")
+
+	ofAPI := metav1.ListOptions{LabelSelector: discoveryv1.LabelServiceName + "=api"}
+	list, err := s.admin.resource("endpointslices", s.Namespace).List(framework.Context(), ofAPI)
+	framework.Must(t, err)
+	return list.Items[0].GetName()
+}
+
+func TestAnOrphanedSliceBlocksTheCandidateThatListsItsName(t *testing.T) {
+	sharedPool.join(t)
+	s := openAPIShop(t)
+	s.ship(t, "v1")
+	slice := s.leaveSliceBehind(t)
+
+	t.Run("sec/1005", func(t *testing.T) {
+		s.applyApplication(t, "dev", s.manifest(t, "v2", listsOptionalAPI(v1alpha2.BlueGreen)))
+		s.awaitStalled(t, v1alpha2.ReasonForeignEndpoints)
+		framework.Must(t, s.admin.resource("endpointslices", s.Namespace).Delete(framework.Context(), slice, metav1.DeleteOptions{}))
+		s.AwaitCandidate(t)
+	})
+}
+
+func TestARollbackDeletesTheStaleSlicesOfAReturnedService(t *testing.T) {
+	sharedPool.join(t)
+	s := openAPIShop(t)
+	restored := s.freeServiceAPI(t)
+	slice := s.leaveSliceBehind(t)
+	// This stands for the garbage collector, which adds a finalizer while any object names the slice as its owner.
+	keep := []byte(`{"metadata":{"finalizers":["example.com/keep"]}}`)
+	_, err := s.admin.resource("endpointslices", s.Namespace).Patch(framework.Context(), slice, types.MergePatchType, keep, metav1.PatchOptions{})
+	framework.Must(t, err)
+	s.Apply(t, "mallory", s.service(t, "api", "api"))
+
+	t.Run("sec/1005", func(t *testing.T) {
+		s.RequestRollback(t, "mallory")
+		s.AwaitActive(t, restored)
+		s.awaitGone(t, "endpointslices", slice)
+		s.awaitEndpoints(t, "api", "api:v1")
+	})
+}
+
+func TestDoctorFollowsTheServicesOfADeletedRelease(t *testing.T) {
+	sharedPool.join(t)
+	s := openAPIShop(t)
+	s.ship(t, "v1")
+	framework.Must(t, s.admin.resource("releases", s.Namespace).Delete(framework.Context(), shopName, metav1.DeleteOptions{}))
+	s.awaitGone(t, "releases", shopName)
+	newPlugin(t, s.shop).says(t, "admin", true, words("doctor"), "no unapproved endpoint in Service shop")
 }
 
 func TestARollbackTakesBackAServiceThatAnotherReleaseOnlyLists(t *testing.T) {

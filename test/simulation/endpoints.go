@@ -50,6 +50,7 @@ func (s *sim) syncSlice(svc *corev1.Service) {
 		ObjectMeta: metav1.ObjectMeta{Namespace: svc.Namespace, Name: svc.Name + "-slice", Labels: labels},
 		Endpoints:  endpoints,
 	}
+	want.OwnerReferences = []metav1.OwnerReference{{APIVersion: "v1", Kind: "Service", Name: svc.Name, UID: svc.UID}}
 	have, _ := s.server.get(keyOf(want)).(*discoveryv1.EndpointSlice)
 	if have == nil {
 		_, err := s.server.create("endpoint-controller", want)

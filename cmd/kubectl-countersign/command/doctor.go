@@ -7,6 +7,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 
 	"github.com/spf13/cobra"
@@ -102,7 +103,13 @@ func readGate(ctx context.Context, s *session.Session, operatorNamespace string,
 	if g.Others, err = s.Others(ctx, w); err != nil {
 		return nil, err
 	}
-	if g.Endpoints, err = s.Endpoints(ctx, g.Releases); err != nil {
+	var deleted []v1alpha2.Release
+	if len(args) == 0 {
+		if deleted, err = s.DeletedReleases(ctx); err != nil {
+			return nil, err
+		}
+	}
+	if g.Endpoints, err = s.Endpoints(ctx, slices.Concat(g.Releases, deleted)); err != nil {
 		return nil, err
 	}
 	if g.Records, err = readRecordStore(ctx, s); err != nil {

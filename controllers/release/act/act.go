@@ -106,7 +106,7 @@ func isIndependent(action effect.Action) bool {
 	case effect.AlignSelector, effect.DisownFields, effect.StoreRevision, effect.RestoreOriginal, effect.Scale, effect.Restart,
 		effect.RotateSecret, effect.ApplyInPlace, effect.ShowPods, effect.RunOnce, effect.NarrowBudget, effect.InheritMetadata,
 		effect.EndDeferral, effect.TerminatePod, effect.UnroutePod, effect.TakeBackService, effect.ChangeNodePorts, effect.SetPodRole,
-		effect.CreatePinJob:
+		effect.CreatePinJob, effect.DeleteStaleSlice:
 		return true
 	}
 	return false
@@ -199,6 +199,8 @@ func (a *Actor) doAction(ctx context.Context, rel *v1alpha2.Release, action effe
 		return a.setPodRole(ctx, rel, action)
 	case effect.TakeBackService:
 		return a.takeBackService(ctx, rel, action)
+	case effect.DeleteStaleSlice:
+		return a.deleteStaleSlice(ctx, rel.Namespace, action)
 	case effect.ChangeNodePorts:
 		return a.changeNodePorts(ctx, rel, action)
 	case effect.Delete:

@@ -13,10 +13,12 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/log"
 
 	"github.com/countersign/countersign/api/v1alpha2"
+	"github.com/countersign/countersign/controllers/release/caches"
 	"github.com/countersign/countersign/internal/revision/digest"
 	"github.com/countersign/countersign/internal/rollout/effect"
 	"github.com/countersign/countersign/internal/rollout/world"
@@ -213,12 +215,42 @@ func (a *Actor) takeBackService(ctx context.Context, rel *v1alpha2.Release, t ef
 	spec := patch["spec"].(map[string]any)
 	spec["externalName"] = nil // The API server rejects this if the type has become ExternalName since the read.
 	if svc.Spec.Type == corev1.ServiceTypeExternalName {
-		spec["type"] = corev1.ServiceTypeClusterIP
-		if len(svc.Spec.Ports)+len(t.Ports) == 0 {
-			spec["clusterIP"] = corev1.ClusterIPNone // only a headless Service may lack ports
-		}
+		convertToClusterIP(spec, svc, t.Ports)
 	}
 	return a.writeService(ctx, svc, patch, true)
+}
+
+// convertToClusterIP completes the patch for the spec of an ExternalName. The API server stores fields for that type that it rejects
+// for ClusterIP, such as a node port. So only the numbers of the ports remain. ports replace the stored ones, unless they are nil.
+func convertToClusterIP(patch map[string]any, svc *corev1.Service, ports []corev1.ServicePort) {
+	stored, _ := runtime.DefaultUnstructuredConverter.ToUnstructured(&svc.Spec) // it comes from JSON
+	for field := range stored {
+		if field != "selector" {
+			patch[field] = nil
+		}
+	}
+	if ports == nil {
+		ports = svc.Spec.Ports
+	}
+	patch["type"] = corev1.ServiceTypeClusterIP
+	patch["ports"] = digest.ApprovedPorts(ports)
+	if len(ports) == 0 {
+		patch["clusterIP"] = corev1.ClusterIPNone // only a headless Service may lack ports
+	}
+}
+
+// deleteStaleSlice needs one request for a terminating slice, which nobody but Kubernetes may delete if it has the Release's label.
+// Nobody can add a finalizer to a terminating object, so no user can make this fail.
+func (a *Actor) deleteStaleSlice(ctx context.Context, namespace string, d effect.DeleteStaleSlice) error {
+	slice := caches.BlankEndpointSlice()
+	key := client.ObjectKey{Namespace: namespace, Name: d.Name}
+	if err := a.Live.Get(ctx, key, slice); err != nil || string(slice.UID) != d.UID {
+		return client.IgnoreNotFound(err)
+	}
+	if slice.DeletionTimestamp == nil {
+		return client.IgnoreNotFound(a.Client.Delete(ctx, slice, client.Preconditions{UID: &slice.UID}, direct))
+	}
+	return client.IgnoreNotFound(a.patch(ctx, slice, merge{"metadata": map[string]any{"uid": d.UID, "finalizers": nil}}, direct))
 }
 
 // changeNodePorts leaves it to the API server to drop the other fields of the old type, which it does if they are unchanged:

@@ -325,19 +325,30 @@ func TestForeignSlice(t *testing.T) {
 	for _, tc := range []struct {
 		manager, release string
 		finalizers       []string
+		isOrphan         bool
 		foreign          bool
 	}{
-		{"dev", "", nil, true}, {SliceManager, "shop", []string{"foregroundDeletion"}, true},
-		{SliceManager, "", nil, false}, {SliceManager, "shop", nil, false},
+		{manager: "dev", foreign: true},
+		{manager: SliceManager, release: "shop", finalizers: []string{"foregroundDeletion"}, foreign: true},
+		{manager: SliceManager, isOrphan: true, foreign: true},
+		{manager: SliceManager},
+		{manager: SliceManager, release: "shop"},
 	} {
 		want := map[string]string{discoveryv1.LabelServiceName: "shop", discoveryv1.LabelManagedBy: tc.manager}
 		m := BlankEndpointSlice()
 		m.Labels, m.Annotations, m.Finalizers = maps.Clone(want), map[string]string{"large": "text"}, tc.finalizers
 		m.Labels["large"] = "text"
-		if m.Labels[v1alpha2.ReleaseLabel] = tc.release; !tc.foreign && tc.release != "" {
+		if !tc.isOrphan {
+			m.OwnerReferences = []metav1.OwnerReference{{Kind: "Service", Name: "shop"}}
+		}
+		if tc.release != "" {
+			m.Labels[v1alpha2.ReleaseLabel] = tc.release
+			want[v1alpha2.ReleaseLabel] = tc.release
+		}
+		if !tc.foreign && tc.release != "" {
 			want = nil
 		}
-		if trimForeignSlice(m); !maps.Equal(m.Labels, want) || m.Annotations != nil || tc.foreign && !IsForeign(m) {
+		if trimForeignSlice(m); !maps.Equal(m.Labels, want) || m.Annotations != nil || (want != nil && IsForeign(m) != tc.foreign) {
 			t.Errorf("the cache keeps %+v of %+v", m.ObjectMeta, tc)
 		}
 	}

@@ -380,6 +380,21 @@ func TestServiceIsNotTakenOver(t *testing.T) {
 	}
 }
 
+func TestAPreviewThatExistedBeforeIsNotTheOperators(t *testing.T) {
+	for name, annotations := range map[string]map[string]string{
+		"the operator has created it":                  nil,
+		"sec/1006 a user has removed its own selector": {v1alpha2.EpochAnnotation: "0"},
+	} {
+		preview := service("shop-preview", func(s *corev1.Service) {
+			s.Labels[v1alpha2.RoleLabel] = v1alpha2.RolePreview
+			s.Annotations = annotations
+		})
+		if got := see(t, preview).Services[0].Preview.HasManifest; got != (annotations != nil) {
+			t.Errorf("%s: HasManifest is %t", name, got)
+		}
+	}
+}
+
 // largeServices has Services that are too large to read.
 type largeServices struct{ client.Reader }
 

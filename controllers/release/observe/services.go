@@ -16,6 +16,7 @@ import (
 	discoveryv1 "k8s.io/api/discovery/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -120,15 +121,18 @@ func (o *Observer) readService(ctx context.Context, w *world.World, ref v1alpha2
 	}
 
 	// EndpointSlices can exist before their Service does.
-	isAwaitingSelector := awaitsSelector(rel.Name, object)
-	svc.ForeignEndpoints, svc.HasUnlabeledSlices, err = o.findForeignEndpoints(ctx, rel.Namespace, ref.Name, isAwaitingSelector)
+	suspects, err := o.listSuspectSlices(ctx, rel.Namespace, ref.Name)
 	if err != nil {
 		return svc, err
 	}
-	svc.Preview.ForeignEndpoints, _, err = o.findForeignEndpoints(ctx, rel.Namespace, svc.Preview.Name, false)
+	svc.ForeignEndpoints, svc.HasUnlabeledSlices = findForeignEndpoints(suspects, ref.Name, awaitsSelector(rel.Name, object))
+	svc.StaleSlices = findStaleSlices(suspects)
+
+	suspects, err = o.listSuspectSlices(ctx, rel.Namespace, svc.Preview.Name)
 	if err != nil {
 		return svc, err
 	}
+	svc.Preview.ForeignEndpoints, _ = findForeignEndpoints(suspects, svc.Preview.Name, false)
 
 	if object != nil {
 		fillService(&svc, object, rel)
@@ -197,7 +201,8 @@ func (o *Observer) readPreview(ctx context.Context, w *world.World, preview *wor
 	preview.Exists = true
 	preview.Foreign = owner != w.Release.Name || object.Labels[v1alpha2.RoleLabel] != v1alpha2.RolePreview
 	preview.CanBeTakenOver = owner == "" && whyUnsupported(object) == ""
-	preview.HasManifest = preview.Foreign || object.Annotations[v1alpha2.SelectorAnnotation] != ""
+	wasTakenOver := object.Annotations[v1alpha2.EpochAnnotation] != "" // unlike the other annotation, users cannot remove it
+	preview.HasManifest = preview.Foreign || wasTakenOver || object.Annotations[v1alpha2.SelectorAnnotation] != ""
 	preview.Manifest = world.Manifest{Selector: servicespec.Selector(object), OperatorEntry: servicespec.OperatorEntry(object)}
 	preview.ResourceVersion = object.ResourceVersion
 	preview.Selector = object.Spec.Selector
@@ -354,6 +359,27 @@ func (o *Observer) readEndpoints(ctx context.Context, w *world.World, svc *world
 	return endpoints, err
 }
 
+// listSuspectSlices lists those EndpointSlices of a Service that are foreign, or that lack the label of a Release.
+func (o *Observer) listSuspectSlices(ctx context.Context, namespace, service string) ([]metav1.PartialObjectMetadata, error) {
+	list := &metav1.PartialObjectMetadataList{}
+	list.SetGroupVersionKind(discoveryv1.SchemeGroupVersion.WithKind("EndpointSliceList"))
+	err := o.Slices.List(ctx, list, client.InNamespace(namespace), client.MatchingLabels{discoveryv1.LabelServiceName: service})
+	if err != nil {
+		return nil, fmt.Errorf("list foreign EndpointSlices of Service %s/%s: %w", namespace, service, err)
+	}
+	return list.Items, nil
+}
+
+// findStaleSlices returns the UIDs of the stale slices by their names, or nil.
+func findStaleSlices(suspects []metav1.PartialObjectMetadata) (stale map[string]string) {
+	for i := range suspects {
+		if slice := &suspects[i]; caches.IsStale(slice) {
+			stale = labels.Merge(stale, labels.Set{slice.Name: string(slice.UID)})
+		}
+	}
+	return stale
+}
+
 // findForeignEndpoints names an object that adds endpoints to a Service without its selector: an
 // EndpointSlice, or the Endpoints object that Kubernetes mirrored to one. first is empty if there is
 // no such object. hasUnlabeledSlices is true if a slice lacks the label that keeps people from writing it.
@@ -361,21 +387,14 @@ func (o *Observer) readEndpoints(ctx context.Context, w *world.World, svc *world
 // If a user removes a selector, Kubernetes leaves the Endpoints behind and mirrors them. It deletes the mirrored slice when
 // the Service has a selector again. While the Service awaits a selector, such a slice counts only as unlabeled.
 // See https://kubernetes.io/docs/concepts/services-networking/endpoint-slices/#endpointslice-mirroring
-func (o *Observer) findForeignEndpoints(
-	ctx context.Context, namespace, service string, isAwaitingSelector bool,
-) (first string, hasUnlabeledSlices bool, err error) {
-	list := &metav1.PartialObjectMetadataList{}
-	list.SetGroupVersionKind(discoveryv1.SchemeGroupVersion.WithKind("EndpointSliceList"))
-	err = o.Slices.List(ctx, list, client.InNamespace(namespace), client.MatchingLabels{discoveryv1.LabelServiceName: service})
-	if err != nil {
-		return "", false, fmt.Errorf("list foreign EndpointSlices of Service %s/%s: %w", namespace, service, err)
-	}
-
-	endpointsAreLeftBehind := isAwaitingSelector && slices.ContainsFunc(list.Items, func(slice metav1.PartialObjectMetadata) bool {
+func findForeignEndpoints(
+	suspects []metav1.PartialObjectMetadata, service string, isAwaitingSelector bool,
+) (first string, hasUnlabeledSlices bool) {
+	endpointsAreLeftBehind := isAwaitingSelector && slices.ContainsFunc(suspects, func(slice metav1.PartialObjectMetadata) bool {
 		return !caches.IsForeign(&slice) || slice.Labels[caches.EndpointsManagerLabel] == "endpoint-controller"
 	})
-	for i := range list.Items {
-		slice := &list.Items[i]
+	for i := range suspects {
+		slice := &suspects[i]
 		if !caches.IsForeign(slice) {
 			hasUnlabeledSlices = hasUnlabeledSlices || slice.Labels[v1alpha2.ReleaseLabel] == ""
 			continue
@@ -393,7 +412,7 @@ func (o *Observer) findForeignEndpoints(
 			first = name
 		}
 	}
-	return first, hasUnlabeledSlices, nil
+	return first, hasUnlabeledSlices
 }
 
 // awaitsSelector reports whether a Service has no selector, or one that selects no Pods yet.

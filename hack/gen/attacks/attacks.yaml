@@ -139,6 +139,21 @@ rules:
     attack: deletes a Service without its EndpointSlices, and recreates it without a selector, so that it keeps addresses that other Pods can get
     outcome: a Service with a reserved name always has a selector, so Kubernetes replaces its EndpointSlices
     defense: policy no-foreign-endpoints; webhook
+  - id: sec/1004
+    attacker: developer
+    attack: gives a removed Service the type ExternalName with a node port, so that a rollback cannot convert it
+    outcome: the rollback replaces the whole spec of an ExternalName
+    defense: operator
+  - id: sec/1005
+    attacker: developer
+    attack: keeps an EndpointSlice with her Pod under a listed name, as an orphan or with a finalizer
+    outcome: such a slice blocks a candidate, and the operator deletes it for the active revision
+    defense: operator
+  - id: sec/1006
+    attacker: developer
+    attack: makes another team's Service a preview, and removes the annotation that says it has a manifest
+    outcome: the operator returns it, because the protected epoch shows that it existed before
+    defense: policy only-releases-route-traffic
   - id: sec/264
     attacker: developer
     attack: creates a Job before the namespace has its label, whose Pods start later and get traffic during an overlap

@@ -6,10 +6,13 @@ package session
 import (
 	"context"
 	"errors"
+	"maps"
+	"slices"
 
 	corev1 "k8s.io/api/core/v1"
 	discoveryv1 "k8s.io/api/discovery/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/countersign/countersign/api/v1alpha2"
@@ -25,7 +28,8 @@ func (s *Session) Endpoints(ctx context.Context, releases []v1alpha2.Release) (a
 	for i := range releases {
 		rel := &releases[i]
 		result, err := s.readEndpoints(ctx, rel)
-		if len(result.Problems()) > 0 { // The reads are not atomic, so a rollout can cause a false finding.
+		isDeleted := rel.UID == ""
+		if len(result.Problems()) > 0 && !isDeleted { // The reads are not atomic, so a rollout can cause a false finding.
 			if rel, err = s.Release(ctx, rel.Name); err != nil {
 				return nil, err
 			}
@@ -44,6 +48,27 @@ func (s *Session) Endpoints(ctx context.Context, releases []v1alpha2.Release) (a
 		all = append(all, result)
 	}
 	return all, nil
+}
+
+// DeletedReleases describes the applications that continue to run without their Release, as far as Endpoints needs them. It returns
+// none if the user may not read the ReleaseIndex.
+func (s *Session) DeletedReleases(ctx context.Context) (deleted []v1alpha2.Release, _ error) {
+	var index v1alpha2.ReleaseIndex
+	err := s.Client.Get(ctx, s.Key(v1alpha2.IndexName), &index)
+	if err != nil && !apierrors.IsNotFound(err) && !apierrors.IsForbidden(err) {
+		return nil, s.Explain(err, "get", "releaseindexes")
+	}
+	for _, name := range slices.Sorted(maps.Keys(index.Left)) {
+		if memory := index.Left[name].Memory; memory != nil {
+			active := memory.Active
+			active.PortHashes = index.Left[name].PortHashes
+			deleted = append(deleted, v1alpha2.Release{
+				ObjectMeta: metav1.ObjectMeta{Namespace: s.Namespace, Name: name},
+				Status:     v1alpha2.ReleaseStatus{Active: &active, Epoch: active.Epoch, PodContent: memory.PodContent},
+			})
+		}
+	}
+	return deleted, nil
 }
 
 // readEndpoints returns its partial result together with an error.

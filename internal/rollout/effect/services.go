@@ -58,6 +58,9 @@ type TakeBackService struct {
 	Ports []corev1.ServicePort
 }
 
+// DeleteStaleSlice deletes an EndpointSlice of world.Service.StaleSlices. If it is terminating, this removes its finalizers.
+type DeleteStaleSlice struct{ Name, UID string }
+
 // ChangeNodePorts carries out the change of the type or the node ports that waits on a Service. It is no part of a switch, because
 // another Service can have the new node port.
 type ChangeNodePorts struct {

@@ -35,6 +35,11 @@ func (OrphanService) Why() string { return "the Release no longer routes this Se
 func (ChangeNodePorts) Why() string {
 	return "the new type or node port is approved, or the Service has left the Release"
 }
+
+func (DeleteStaleSlice) Why() string {
+	return "the EndpointSlice keeps old addresses in an approved Service"
+}
+
 func (TakeBackService) Why() string {
 	return "a rollback has restored the revision that has this Service"
 }

@@ -18,6 +18,7 @@ import (
 func ManageServices(t State, routes effect.Routes, request *effect.SwitchRequest) State {
 	t.active = routes.Active
 	t.switchIsRequested = request != nil
+	t.deleteStaleSlices() // a rollback would otherwise wait for them
 	if t.IsSwitching() {
 		return t
 	}
@@ -32,6 +33,20 @@ func ManageServices(t State, routes effect.Routes, request *effect.SwitchRequest
 	t.followManifests()
 	t.out.WakeBy(t.canceledSwitchRoutesUntil()) // it depends on the epoch, which the calls above can raise
 	return t
+}
+
+// deleteStaleSlices removes old addresses from the approved names. Admission cannot prevent them: any user can hold up the deletion of
+// an EndpointSlice, with an object that names the slice as its owner.
+func (t *State) deleteStaleSlices() {
+	for i := range t.in.Services {
+		svc := &t.in.Services[i]
+		if !t.active.Reserves(svc.Name) {
+			continue
+		}
+		for _, name := range slices.Sorted(maps.Keys(svc.StaleSlices)) {
+			t.out.DoLater(effect.DeleteStaleSlice{Name: name, UID: svc.StaleSlices[name]})
+		}
+	}
 }
 
 // takeBackServices takes the Services of a restored revision from their present users, and then restores their ports. These are two

@@ -56,6 +56,8 @@ type Service struct {
 	// ForeignEndpoints is the first object that adds endpoints which the selector does not match,
 	// in the notation of kubectl. Empty when there is none.
 	ForeignEndpoints string
+	// StaleSlices has the UIDs, by name, of the foreign EndpointSlices that Kubernetes has given up but cannot delete.
+	StaleSlices map[string]string
 	// HasUnlabeledSlices is true until Kubernetes has copied the label of the Release to all its EndpointSlices.
 	// Users can still write the others.
 	HasUnlabeledSlices bool
