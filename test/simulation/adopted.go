@@ -121,7 +121,7 @@ func (o *oracle) adopted(actor string, c *commitment, now *v1alpha2.ReleaseStatu
 	c.active = to.Digest
 	first := o.offered[c.to.Digest]
 	runs := map[string]string{releaseName: o.sim.stored(image)}
-	target := offer{image: named(image), runs: runs, parts: o.partsBefore(first.spec, to.Digest)}
+	target := offer{image: named(image), runs: runs, services: first.services, parts: o.partsBefore(first.spec, to.Digest)}
 	if !o.sim.parts.app.colorless { // The other blue/green workloads have never run.
 		target.blueGreen = map[string]string{releaseName: named(image)}
 	}

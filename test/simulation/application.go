@@ -54,6 +54,9 @@ func (s *sim) fitParts() {
 	if !s.parts.app.on || (s.parts.app.colorless && !s.parts.app.hasServices) {
 		s.parts.servers.on = false
 	}
+	if !s.parts.servers.on || s.parts.app.colorless { // An optional blue/green server would get spec.replicas.
+		s.parts.optional.on = false
+	}
 	if s.parts.start.on {
 		s.parts.tags.on = false
 	}

@@ -60,6 +60,8 @@ var reached = []string{
 	"promotions that make a server blue/green", "promotions that make a server in-place",
 	"rollbacks that add a server", "rollbacks that remove a server", "rollbacks that rename a server",
 	"rollbacks that make a server blue/green", "rollbacks that make a server in-place",
+	"promotions that enable an optional server", "promotions that disable an optional server",
+	"rollbacks that enable an optional server", "rollbacks that disable an optional server",
 	"workers started before a rollback", "changes of a server vetoed", "promotions after the check of a server", crashesBetweenServices,
 	"unapproved endpoints terminated", "Pods of a kept ReplicaSet terminated", "grace periods limited",
 }

@@ -73,7 +73,9 @@ func (s *sim) fixEverything() {
 		}
 	}
 	for _, name := range s.backendServices() {
-		s.applyBackendService(name)
+		if !s.hasAbsentWorkload(name) {
+			s.applyBackendService(name)
+		}
 	}
 	s.deleteForeign()
 	s.releasePods()

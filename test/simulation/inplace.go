@@ -67,6 +67,8 @@ type parts struct {
 	workerService part
 	// servers are further workloads with a Service, which can be blue/green.
 	servers part
+	// optional makes most servers optional, so that a chart value enables and disables them.
+	optional part
 	// start makes candidates wait for their approval.
 	start start
 	// chart has a hook, which Helm sends.
@@ -103,6 +105,7 @@ func newParts(seed uint64) parts {
 
 		workerService: partOf(seed, 0x6d61696c, seed%3 > 0),
 		servers:       partOf(seed, 0x63617274, slices.Contains([]uint64{1, 8, 9}, seed%14)),
+		optional:      partOf(seed, 0x6f7074, seed/14%4 != 3),
 	}
 }
 

@@ -49,8 +49,12 @@ const workersRouted = "Services switched to a worker"
 func (s *sim) listBackendServices(spec *v1alpha2.ReleaseSpec) {
 	for _, service := range s.backendServices() {
 		spec.Services = slices.DeleteFunc(spec.Services, func(ref v1alpha2.ServiceRef) bool { return ref.Name == service })
-		if findWorkload(spec, hasApp(ownSelector(service)["app"])) != nil {
-			spec.Services = append(spec.Services, v1alpha2.ServiceRef{Name: service})
+		workload := findWorkload(spec, hasApp(ownSelector(service)["app"]))
+		if workload == nil {
+			continue
+		}
+		spec.Services = append(spec.Services, v1alpha2.ServiceRef{Name: service})
+		if !isAbsent(*workload) {
 			s.applyBackendService(service)
 		}
 	}
@@ -83,7 +87,7 @@ func (s *sim) changeBackendService() {
 	p := part{on: true, rng: s.parts.workerService.rng}
 	name := services[p.rng.IntN(len(services))]
 	switch svc := s.server.get(serviceKey(name)); {
-	case svc == nil && p.chance(200*len(services)):
+	case svc == nil && !s.hasAbsentWorkload(name) && p.chance(200*len(services)):
 		s.applyBackendService(name)
 	case svc == nil:
 	case deletable(svc) && p.chance(20):

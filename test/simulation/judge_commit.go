@@ -171,6 +171,9 @@ func (o *oracle) promotion(actor string, rel *v1alpha2.Release, c *commitment) {
 		return
 	}
 	for _, check := range rel.Spec.Checks.PrePromotion {
+		if check.Workload != "" && o.offered[c.to.Digest].blueGreen[check.Workload] == "" {
+			continue // The check of an optional workload is optional too.
+		}
 		fewest := o.fewest[c.to.Digest]
 		for _, server := range o.offered[c.to.Digest].spec.BlueGreen {
 			if server.Name == check.Workload {

@@ -212,6 +212,10 @@ func (o *oracle) countWorkloadChanges(c *commitment) {
 		was := from.backendOf(service)
 		now := to.backendOf(service)
 		switch {
+		case from.omits(service) && now != "":
+			o.sim.seen.add(verb + " that enable an optional server")
+		case was != "" && to.omits(service):
+			o.sim.seen.add(verb + " that disable an optional server")
 		case was == "" && now != "":
 			o.sim.seen.add(verb + " that add a server")
 		case was != "" && now == "":

@@ -122,6 +122,9 @@ func (o *oracle) notesOffer(actor string, rel *v1alpha2.Release, now *v1alpha2.R
 		shown.runs, shown.spec, shown.parts, shown.ports = o.runs(c), spec, partsIn(spec), o.offeredPorts(actor, &rel.Spec)
 		shown.blueGreen = imagesOf(spec.BlueGreen)
 		shown.mailSelector = o.mailSelector
+		for _, ref := range spec.Services {
+			shown.services = append(shown.services, ref.Name)
+		}
 		shown.version = o.sim.server.version
 		o.offered[c.Digest], o.everOffered[c.Digest] = shown, shown
 	}

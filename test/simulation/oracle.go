@@ -138,6 +138,8 @@ type offer struct {
 	content, image string
 	// version is that of the first status with the digest.
 	version int64
+	// services are the names in spec.services. An adopted revision has those of the first candidate.
+	services []string
 	// ports has the port in the manifest of each Service.
 	ports map[string]corev1.ServicePort
 	// mailSelector is that of the oracle at that time.

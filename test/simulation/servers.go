@@ -66,8 +66,8 @@ func (s *sim) newServers(spec *v1alpha2.ReleaseSpec) {
 	p := s.parts.servers
 	for _, app := range s.serverApps() {
 		ref := findWorkload(spec, hasApp(app))
-		if ref != nil && (s.calm || p.chance(600)) {
-			*ref = s.newServer(app, nameOf(*ref), ref.Strategy)
+		if ref != nil && !isAbsent(*ref) && (s.calm || p.chance(600)) {
+			ref.Name = s.newServer(app, nameOf(*ref), ref.Strategy).Name
 		}
 		if p.chance(300) || (ref == nil && p.chance(500)) {
 			s.restructure(spec, app)
@@ -90,13 +90,22 @@ func listServerChecks(spec *v1alpha2.ReleaseSpec) {
 	}
 }
 
-// restructure adds, removes or renames a server, or changes its strategy.
+// restructure adds, removes or renames a server, or changes its strategy. It also enables or disables an optional one.
 func (s *sim) restructure(spec *v1alpha2.ReleaseSpec, app string) {
 	p := s.parts.servers
 	ref := findWorkload(spec, hasApp(app))
 	if ref == nil {
 		strategy := []v1alpha2.Strategy{"", v1alpha2.BlueGreen, v1alpha2.InPlace}[p.rng.IntN(3)]
-		spec.Workloads = append(spec.Workloads, s.newServer(app, app, strategy))
+		added := s.newServer(app, app, strategy)
+		added.Optional = s.parts.optional.chance(700)
+		if added.Optional && s.parts.optional.chance(700) {
+			s.toggle(&added, app)
+		}
+		spec.Workloads = append(spec.Workloads, added)
+		return
+	}
+	if isAbsent(*ref) || (ref.Optional && s.parts.optional.chance(600)) {
+		s.toggle(ref, app)
 		return
 	}
 	manifest := s.parts.app.manifests[ref.Name].(*appsv1.Deployment)
@@ -105,11 +114,12 @@ func (s *sim) restructure(spec *v1alpha2.ReleaseSpec, app string) {
 		replaceWorkloads(spec, hasApp(app))
 	case n == 1:
 		names := workloadNamesOf(app)
-		*ref = s.newServer(app, names[1-slices.Index(names, manifest.Name)], ref.Strategy)
+		ref.Name = s.newServer(app, names[1-slices.Index(names, manifest.Name)], ref.Strategy).Name
 	case ref.Strategy != v1alpha2.InPlace:
 		ref.Strategy = v1alpha2.InPlace
 	case manifest.Spec.Strategy.Type == appsv1.RecreateDeploymentStrategyType: // It cannot become blue/green.
-		*ref = s.newServer(app, manifest.Name, v1alpha2.BlueGreen)
+		ref.Strategy = v1alpha2.BlueGreen
+		ref.Name = s.newServer(app, manifest.Name, ref.Strategy).Name
 	default:
 		ref.Strategy = v1alpha2.BlueGreen
 	}
@@ -156,11 +166,12 @@ func (s *sim) changeServerAtEnd() {
 func (s *sim) promoteWithoutLoss(rollsBack bool) {
 	o := s.oracle
 	for _, ref := range s.release().Spec.Services {
-		if o.offered[activeIn(s.release())].backendOf(ref.Name) != "" {
+		if o.offered[activeIn(s.release())].backendOf(ref.Name) != "" && !s.hasAbsentWorkload(ref.Name) {
 			o.mustServe = append(o.mustServe, ref.Name)
 		}
 	}
 	s.promoteSpec("a change of a server")
+	s.expectServers()
 	if rollsBack {
 		s.rollBack()
 		s.rest("after the rollback of a server")

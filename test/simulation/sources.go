@@ -114,7 +114,11 @@ func (s *sim) applySources(u user, stored *v1alpha2.ReleaseSpec) {
 	web.Name = releaseName
 	s.applySource(u, web)
 	for _, ref := range spec.Workloads {
-		s.applySource(u, s.parts.app.manifests[ref.Name])
+		if isAbsent(ref) {
+			s.pruneSource(u, nameOf(ref))
+		} else {
+			s.applySource(u, s.parts.app.manifests[ref.Name])
+		}
 	}
 }
 
@@ -123,7 +127,8 @@ func (s *sim) applySources(u user, stored *v1alpha2.ReleaseSpec) {
 func (s *sim) dropRecreate(u user, stored *v1alpha2.ReleaseSpec) {
 	for _, ref := range editable(*stored).Workloads {
 		have, exists := s.server.get(sourceKey(kindDeployment, nameOf(ref))).(*appsv1.Deployment)
-		if exists && isServer(ref) && ref.Strategy != v1alpha2.InPlace && have.Spec.Strategy.Type == appsv1.RecreateDeploymentStrategyType {
+		isBlueGreenServer := isServer(ref) && !isAbsent(ref) && ref.Strategy != v1alpha2.InPlace
+		if exists && isBlueGreenServer && have.Spec.Strategy.Type == appsv1.RecreateDeploymentStrategyType {
 			s.applySource(u, s.parts.app.manifests[ref.Name])
 		}
 	}
