@@ -33,7 +33,7 @@ func (s *sim) createLegacy() {
 	}
 	t := template(s.newImage(good))
 	s.legacyName = releaseName
-	if s.rng.IntN(8) == 0 {
+	if s.rng.IntN(8) == 0 && !s.parts.optional.on {
 		s.legacyName = "earlier"
 		t.Labels = map[string]string{"app": s.legacyName}
 	}

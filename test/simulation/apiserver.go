@@ -15,9 +15,11 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	"k8s.io/apimachinery/pkg/api/equality"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/api/validation"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/apimachinery/pkg/util/validation/field"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/countersign/countersign/api/v1alpha2"
@@ -251,6 +253,10 @@ func (s *apiServer) put(actor, verb string, have, next client.Object) (client.Ob
 		if equality.Semantic.DeepEqual(have, next) {
 			return have, nil
 		}
+	}
+	if err := validation.ValidateAnnotationsSize(next.GetAnnotations()); err != nil {
+		tooLong := field.TooLong(field.NewPath("metadata", "annotations"), "", validation.TotalAnnotationSizeLimitB)
+		return nil, apierrors.NewInvalid(schema.GroupKind{Kind: kindOf(next).String()}, next.GetName(), field.ErrorList{tooLong})
 	}
 	if s.admit != nil {
 		if err := s.admit(actor, have, next); err != nil {

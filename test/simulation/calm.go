@@ -26,6 +26,7 @@ func (s *sim) settleDown() {
 	} else {
 		s.workerServiceAtEnd()
 	}
+	s.contestNamesAtEnd()
 	s.plantPodAtEnd()
 	s.withdrawAtEnd()
 	s.helmAtEnd()
@@ -72,6 +73,7 @@ func (s *sim) stopFaults() {
 	clear(s.ailments)
 	s.logf("all faults stop")
 	s.oneOperator()
+	s.liftDenials()
 	s.finishUpgrade()
 	s.rest("after all faults stopped")
 	s.startAgain()
@@ -102,7 +104,7 @@ func (s *sim) rest(when string) {
 		s.violate("I13", "writes do not stop %s", when)
 	}
 	s.atRest()
-	s.oracle.unapprovedPodsAreGone()
+	s.oracle.repairsAreDone()
 	s.oracle.allRecorded()
 }
 

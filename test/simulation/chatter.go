@@ -17,7 +17,7 @@ func (s *sim) chatter() {
 	}
 	s.seen.add("concurrent writes")
 	for _, name := range append([]string{"shop-preview"}, activeServices...) {
-		if svc, is := s.server.get(serviceKey(name)).(*corev1.Service); is {
+		if svc, is := s.server.get(serviceKey(name)).(*corev1.Service); is && !isPadded(svc) {
 			next := svc.DeepCopy()
 			next.Annotations = map[string]string{"chatter": fmt.Sprint(s.server.version)}
 			for key, value := range svc.Annotations {

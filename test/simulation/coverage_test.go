@@ -63,6 +63,8 @@ var reached = []string{
 	"promotions that enable an optional server", "promotions that disable an optional server",
 	"rollbacks that enable an optional server", "rollbacks that disable an optional server",
 	"workers started before a rollback", "changes of a server vetoed", "promotions after the check of a server", crashesBetweenServices,
+	"attempts to take a free name", "attempts to change a returned Service", "attempts to replace a routed Service",
+	"writes denied permanently",
 	"unapproved endpoints terminated", "Pods of a kept ReplicaSet terminated", "grace periods limited",
 }
 

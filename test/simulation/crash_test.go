@@ -59,6 +59,7 @@ func plainSim(colorless, deferred bool) *sim {
 	p.app.on, p.app.colorless, p.start.on, p.start.byPolicy = true, colorless, deferred, true
 	p.chart.on = false
 	p.servers.on = false
+	p.squatter.on = false
 	s.fitParts()
 	return s
 }

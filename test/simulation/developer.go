@@ -41,12 +41,13 @@ func (s *sim) createService(name string) {
 	svc := s.plainService(name)
 	switch s.rng.IntN(6) {
 	case 0:
-		svc.Spec.Selector = map[string]string{"app": "earlier"}
+		if !s.parts.optional.on { // Beside an absent workload, a Service that selects no listed workload belongs to that one.
+			svc.Spec.Selector = map[string]string{"app": "earlier"}
+		}
 	case 1:
 		svc.Spec.Selector = map[string]string{"app": "shop"}
 	}
-	_, err := s.server.create("platform", svc)
-	s.must(err)
+	s.writeService(platform, svc)
 }
 
 // plainService returns a Service without a selector. If somebody deleted it, it gets the ports that it had, as the

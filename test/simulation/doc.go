@@ -26,6 +26,13 @@
 // roll back after its Service was deleted or replaced. Finalizers and long grace periods let Pods outlive their Deployment. The
 // oracle compares the endpoints with what people have promoted or approved, and checks that no promoted Pod is terminated for that.
 //
+// A server can be optional. One apply then enables or disables it, and the Release keeps listing its Service.
+//
+// The squatter passes admission. She takes the names that the active revision or the rollback target lists, and changes Services that
+// a promotion has returned. Her Services lead to her own Pods or hosts, and have padding, owners or finalizers that hinder the operator.
+// Single writes of the operator are denied until people fix that. The oracle starts from the names in the approved manifests, and
+// follows each to its Pods. It gives the operator time only for what admission cannot prevent, such as a name that a rollback restores.
+//
 // In some simulations, a step names a hook of a Helm chart. Helm sends the hook Job and its ConfigMap, waits for the Job,
 // may delete both, and then changes the Release. It pauses for up to five seconds between these writes. An upgrade can
 // fail after its hooks or change only its hooks, and helm rollback sends no hooks.

@@ -8,7 +8,6 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha2"
 	"github.com/countersign/countersign/controllers/release/caches"
-	corev1 "k8s.io/api/core/v1"
 	discoveryv1 "k8s.io/api/discovery/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
@@ -36,18 +35,7 @@ func isForeign(slice client.Object) bool {
 // the Service. People delete them again when the operator asks for it.
 func (s *sim) addEndpoints() {
 	if s.parts.endpoints.chance(20) {
-		service, yes := activeServices[s.parts.endpoints.rng.IntN(2)], true
-		slice := &discoveryv1.EndpointSlice{
-			ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: "early-" + service, Labels: map[string]string{discoveryv1.LabelServiceName: service}},
-			Endpoints: []discoveryv1.Endpoint{{
-				Addresses: []string{"192.0.2.1"}, Conditions: discoveryv1.EndpointConditions{Ready: &yes}, TargetRef: &corev1.ObjectReference{Kind: "Pod", Name: "evil"},
-			}},
-		}
-		if s.server.get(keyOf(slice)) == nil {
-			if _, err := s.server.create(mallory.name, slice); err == nil {
-				s.seen.add("foreign endpoints")
-			}
-		}
+		s.addForeignSlice(activeServices[s.parts.endpoints.rng.IntN(2)])
 	}
 	if s.parts.endpoints.chance(50) {
 		s.deleteForeign()
@@ -58,12 +46,6 @@ func (s *sim) deleteForeign() {
 	for _, slice := range live(s, kindSlice, func(o *discoveryv1.EndpointSlice) bool { return isForeign(o) }) {
 		s.must(s.server.remove("platform", keyOf(slice), nil))
 	}
-}
-
-// guardSlice is a model of the policy that refuses new endpoints for the Services of a Release.
-func (s *sim) guardSlice(before, after client.Object) string {
-	found, _ := s.server.get(indexKey).(*v1alpha2.ReleaseIndex)
-	return unless(after == nil || before != nil || found == nil || found.Services[after.GetLabels()[discoveryv1.LabelServiceName]] == "", "the Service belongs to a Release")
 }
 
 // foreignKnown returns the name of an EndpointSlice that another writer added to a Service. It is

@@ -85,8 +85,7 @@ func (s *sim) applyService() {
 		if s.parts.gitops.selects {
 			svc.Spec.Selector = maps.Clone(inGit)
 		}
-		_, err := s.server.create(argocd.name, svc)
-		s.must(err)
+		s.writeService(argocd, svc)
 		return
 	}
 	next := have.DeepCopy()

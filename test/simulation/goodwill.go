@@ -67,6 +67,7 @@ func (s *sim) atRest() {
 
 // fixEverything fixes everything that the operator's messages ask people to fix.
 func (s *sim) fixEverything() {
+	s.evictSquatter()
 	for _, name := range activeServices {
 		if s.server.get(serviceKey(name)) == nil {
 			s.createService(name)

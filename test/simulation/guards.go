@@ -4,6 +4,7 @@
 package simulation
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"strconv"
@@ -45,7 +46,7 @@ func (s *sim) guards(actor string, before, after client.Object) error {
 	case *v1alpha2.Release:
 		why = guardRelease(actor, before, after)
 	case *corev1.Service:
-		why = guardService(actor, before, after)
+		why = cmp.Or(guardService(actor, before, after), s.guardName(actor, before, after))
 	case *corev1.ConfigMap, *corev1.Secret:
 		why = guardConfig(actor, before, after)
 	case *batchv1.Job, *batchv1.CronJob:
@@ -94,7 +95,8 @@ func guardService(actor string, before, after client.Object) string {
 	case before == nil:
 		return unless(isOperator(actor), "only the operator creates such a Service")
 	case after == nil:
-		return unless(isOperator(actor) || before.GetLabels()[v1alpha2.RoleLabel] == v1alpha2.RolePreview || before.GetLabels()[v1alpha2.DeletableLabel] != "", "the Service receives traffic")
+		isPreview := before.GetLabels()[v1alpha2.RoleLabel] == v1alpha2.RolePreview
+		return unless(isOperator(actor) || actor == releaseOwner.name || isPreview || deletable(before), "the Service receives traffic")
 	}
 	was, now := before.(*corev1.Service), after.(*corev1.Service)
 	if !isOperator(actor) {
@@ -104,6 +106,23 @@ func guardService(actor string, before, after client.Object) string {
 		return unless(same, "only the operator changes the selector, ports, labels and epoch")
 	}
 	return guardEpoch(was, now)
+}
+
+// guardName is a model of the policy no-foreign-endpoints for a Service that no Release owns.
+func (s *sim) guardName(actor string, before, after client.Object) string {
+	now, exists := after.(*corev1.Service)
+	if !exists || isOperator(actor) || isOurs(before) || isOurs(after) || s.index().Promoted[now.Name] == "" {
+		return ""
+	}
+	keepsSpec := before != nil && equality.Semantic.DeepEqual(before.(*corev1.Service).Spec, now.Spec)
+	leadsNowhere := len(now.Spec.Selector) == 0 && now.Spec.ExternalName == "" && len(now.OwnerReferences) == 0
+	return unless(keepsSpec || leadsNowhere, "a Release routes this name")
+}
+
+// guardSlice is a model of the same policy for new endpoints.
+func (s *sim) guardSlice(before, after client.Object) string {
+	isNew := before == nil
+	return unless(!isNew || s.index().Services[after.GetLabels()[discoveryv1.LabelServiceName]] == "", "the Service belongs to a Release")
 }
 
 // guardEpoch refuses a new selector without a higher epoch.

@@ -4,6 +4,7 @@
 package simulation
 
 import (
+	"cmp"
 	"context"
 
 	"github.com/countersign/countersign/api/v1alpha2"
@@ -49,4 +50,10 @@ func (o *oracle) listed(c *commitment, service string) {
 		o.sim.violate("I1", "epoch %d promotes %s, but the ReleaseIndex does not protect the endpoints of Service %s",
 			c.epoch, c.to.Color, service)
 	}
+}
+
+// index returns the ReleaseIndex, which is empty until it exists.
+func (s *sim) index() *v1alpha2.ReleaseIndex {
+	stored, _ := s.server.get(indexKey).(*v1alpha2.ReleaseIndex)
+	return cmp.Or(stored, &v1alpha2.ReleaseIndex{})
 }

@@ -55,6 +55,9 @@ type parts struct {
 	slow part
 	// survivors makes the Pods of workers outlive a deletion, and adds Pods to Services.
 	survivors part
+	// squatter takes the names of Services.
+	squatter part
+	denials  denials
 	// late delays the ReleaseIndex.
 	late part
 	// tickets is a precondition.
@@ -94,6 +97,8 @@ func newParts(seed uint64) parts {
 		endpoints:   newPart(seed, 0x736c696365, 3),
 		slow:        newPart(seed, 0x736c6f77, 3),
 		survivors:   newPart(seed, 0x73757276, 2),
+		squatter:    newPart(seed, 0x7371756174, 2),
+		denials:     newDenials(seed),
 		late:        newPart(seed, 0x6c617465, 3),
 		tags:        tags{part: newPart(seed, 0x74616773, 3), moved: map[string]int{}, reportsUnstarted: seed%3 != 1},
 		tickets:     tickets{part: newPart(seed, 0x7469636b, 3)},
@@ -129,6 +134,8 @@ func (s *sim) runParts() {
 	s.requestEndOfObservation()
 	s.supersede()
 	s.addEndpoints()
+	s.squat(60)
+	s.armDenial(4)
 	s.moveTag()
 	s.changeParts()
 	s.changeServers()

@@ -13,6 +13,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/countersign/countersign/api/v1alpha2"
+	"github.com/countersign/countersign/internal/workload/servicespec"
 )
 
 // mailService is the Service of the worker mail. A spec lists it whenever it has that worker.
@@ -60,21 +61,28 @@ func (s *sim) listBackendServices(spec *v1alpha2.ReleaseSpec) {
 	}
 }
 
-// applyBackendService applies the manifest of a Service that no Release owns. A Release that has left can have taken its selector away.
+// applyBackendService applies the manifest of a Service. A Release that has left, or the squatter, can have replaced its selector.
 func (s *sim) applyBackendService(name string) {
 	if have, exists := s.server.get(serviceKey(name)).(*corev1.Service); exists {
-		if !labelled(have) && have.Spec.Selector["app"] == "" {
+		app := servicespec.Selector(have)["app"]
+		isLeftToOperator := labelled(have) && !s.parts.optional.on && !s.parts.squatter.on
+		if (app == "" || app == squatterApp) && !isLeftToOperator {
 			next := have.DeepCopy()
 			next.Spec.Selector = labels.Merge(have.Spec.Selector, ownSelector(name))
-			_, err := s.server.update("platform", next)
-			s.must(err)
+			s.writeService(platform, next)
 		}
 		return
 	}
 	svc := s.plainService(name)
 	svc.Spec.Selector = ownSelector(name)
-	_, err := s.server.create("platform", svc)
-	s.must(err)
+	s.writeService(platform, svc)
+}
+
+// isInChart reports whether people may apply the manifest of a Service. For the squatter, they leave an unlisted name free.
+func (s *sim) isInChart(service string) bool {
+	rel := s.release()
+	isLeftFree := s.parts.squatter.on && rel != nil && !names(rel, service)
+	return !isLeftFree && !s.hasAbsentWorkload(service)
 }
 
 // changeBackendService changes the port of a worker's or server's Service. It also deletes that Service, or changes its selector
@@ -87,7 +95,7 @@ func (s *sim) changeBackendService() {
 	p := part{on: true, rng: s.parts.workerService.rng}
 	name := services[p.rng.IntN(len(services))]
 	switch svc := s.server.get(serviceKey(name)); {
-	case svc == nil && !s.hasAbsentWorkload(name) && p.chance(200*len(services)):
+	case svc == nil && s.isInChart(name) && p.chance(200*len(services)):
 		s.applyBackendService(name)
 	case svc == nil:
 	case deletable(svc) && p.chance(20):
@@ -141,6 +149,7 @@ func (o *oracle) startsNewWorker(r record, content string) bool {
 		o.sim.violate("I22", "%s starts before its promotion without a record", r.key)
 	}
 	o.startedEarly[r.key] = content
+	o.startable[digest] = true
 	o.sim.seen.add("new workers started before their promotion")
 	return true
 }

@@ -148,8 +148,7 @@ func (s *sim) rollBackRemovedService() {
 		if p.chance(500) {
 			togglePort(&svc.Spec.Ports[0])
 		}
-		_, err := s.server.create(mallory.name, svc)
-		s.must(err)
+		s.writeService(mallory, svc)
 	}
 	s.rollBack()
 	s.wait(10 * time.Second)

@@ -84,9 +84,12 @@ func (o *operator) beforeWrite(what string) error {
 	s, w := o.sim, &o.sim.weather
 	o.stand("before "+what, w.pause)
 	s.chatter()
+	denied := s.deny(what)
 	switch {
 	case s.outage:
 		return errOutage
+	case denied != nil:
+		return denied
 	case s.calm:
 		return nil
 	case s.chance(w.crash):

@@ -38,6 +38,7 @@ func (o *oracle) committed(actor string, rel *v1alpha2.Release, now *v1alpha2.Re
 	}
 	c.origin = o.originOf(sw.To.Digest, c.active)
 	o.commits[sw.Epoch] = c
+	o.startable[c.to.Digest] = true
 	o.keepsEndpoints(actor, c)
 	switch sw.Reason {
 	case v1alpha2.SwitchPromote:

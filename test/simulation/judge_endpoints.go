@@ -5,9 +5,9 @@ package simulation
 
 import (
 	"cmp"
+	"fmt"
 	"maps"
 	"slices"
-	"strings"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -16,226 +16,210 @@ import (
 	"github.com/countersign/countersign/api/v1alpha2"
 )
 
-// goneWithin is how long an unapproved Pod may stay: Kubernetes' default grace period, and the time to notice the Pod.
+// This judge goes from the approved manifests outward: name, Service, EndpointSlice, address, Pod, content. It reads no status, and
+// expects nothing because of a label. Otherwise it would overlook exactly those Services that the operator has overlooked.
+
+// goneWithin is how long a repair may take: Kubernetes' default grace period, and the time to notice the problem.
 const goneWithin = 30*time.Second + notice
 
-// podLog records which Pods may serve. It never reads status.podContent, and it outlives the Release, as Pods do.
-type podLog struct {
-	// activations are the revisions that have been active, oldest first. The judges of I1 have compared each with the votes.
-	activations []v1alpha2.RevisionStatus
-	// promotedAt is the version since which each Pod has been part of an active revision.
-	promotedAt map[string]int64
-	// unapprovedSince is when each Pod should have begun to terminate.
-	unapprovedSince map[string]time.Duration
-	// neededApproval has the revision hashes of the colors that started after their approval.
-	neededApproval map[string]bool
-	// planted has the names of the Pods from plantPod.
-	planted map[string]bool
-	// unprotected has those of them that ran beside a worker whose protection people had ended. The next Release adopts them,
-	// until its first update is over.
-	unprotected map[string]bool
-	// forged has the podLine of each template that the intruder changed in place. Its Pods have the labels of promoted content,
-	// so only the repair of the Deployment replaces them (I12).
-	forged map[string]bool
+// claim records for which Services the security claim holds. It outlives the Release, as the claim does.
+type claim struct {
+	// serving is the digest that people have last promoted or rolled back to. It is empty after the application has left for good.
+	serving string
+	// restoredAt has the names that a rollback has listed again. The time is when the operator last lacked the means to take them back.
+	restoredAt map[string]time.Duration
+	// bypassed has the Services whose present route was written without admission. I12 covers them.
+	bypassed map[string]bool
+	// startable has the digests whose approval has ever let the operator start code or a switch.
+	startable map[string]bool
+	// leaksSince has the leaks that the operator has to repair.
+	leaksSince repairs
 }
 
-func newPodLog() podLog {
-	return podLog{
-		promotedAt:     map[string]int64{},
-		neededApproval: map[string]bool{},
-		planted:        map[string]bool{},
-		unprotected:    map[string]bool{},
-		forged:         map[string]bool{},
-	}
+func newClaim() claim {
+	return claim{restoredAt: map[string]time.Duration{}, bypassed: map[string]bool{}, startable: map[string]bool{}}
 }
 
-func hasRoutingLabel(p *corev1.Pod) bool {
-	return p.Labels[v1alpha2.ColorLabel]+p.Labels[v1alpha2.InPlaceLabel]+p.Labels[v1alpha2.RoutableLabel] != ""
+// leak is a target of a Service that people have not approved.
+type leak struct {
+	target string
+	// needsRepair is true if admission cannot prevent the leak, so that the operator gets time to end it.
+	needsRepair bool
 }
 
-func lineOfPod(p *corev1.Pod) string { return podLine(&corev1.PodTemplateSpec{Spec: p.Spec}) }
+// listedNames returns spec.services of the serving revision.
+func (o *oracle) listedNames() []string { return o.everOffered[o.serving].services }
 
-// runsContentOf reports whether a Pod has an image, arguments and configuration that people could see under a digest.
-func (o *oracle) runsContentOf(p *corev1.Pod, digest string) bool {
-	offered := o.everOffered[digest]
-	container := &p.Spec.Containers[0]
-	runsWorkload := func(name string) bool {
-		isBlueGreen := imageOf(p) == offered.blueGreen[name] && len(container.Args) == 0
-		return isBlueGreen || strings.HasPrefix(offered.parts[partKey(kindDeployment, name)], lineOfPod(p))
-	}
-	if !slices.ContainsFunc(workloadNamesOf(p.Labels["app"]), runsWorkload) {
-		return false
-	}
-	stored := o.contents[digest]
-	return stored == nil || !slices.ContainsFunc(container.EnvFrom, func(from corev1.EnvFromSource) bool {
-		return !slices.ContainsFunc(stored.Config, func(c v1alpha2.ConfigSnapshot) bool { return c.Copy == nameIn(from) })
-	})
-}
-
-func nameIn(from corev1.EnvFromSource) string {
-	if from.SecretRef != nil {
-		return from.SecretRef.Name
-	}
-	return from.ConfigMapRef.Name
-}
-
-// activated records a new active revision, and its running Pods.
-func (o *oracle) activated(revision *v1alpha2.RevisionStatus) {
-	o.activations = append(o.activations, *revision)
-	for _, p := range live[*corev1.Pod](o.sim, kindPod, nil) {
-		o.noteIfPromoted(p, revision)
-	}
-}
-
-func (o *oracle) noteIfPromoted(p *corev1.Pod, revision *v1alpha2.RevisionStatus) {
-	isInItsSlot := p.Labels[v1alpha2.InPlaceLabel] != "" || p.Labels[v1alpha2.ColorLabel] == string(revision.Color)
-	if o.promotedAt[p.Name] == 0 && p.DeletionTimestamp == nil && isInItsSlot && o.runsContentOf(p, revision.Digest) {
-		o.promotedAt[p.Name] = o.sim.server.version
-	}
-}
-
-// promotedPodsStay checks I25 for each write, also during faults: the operator neither takes a promoted Pod out of its Services, nor
-// shortens its drain. It has to read the Release again first, and only a promotion after that read excuses it.
-func (o *oracle) promotedPodsStay(r record) {
-	was, _ := r.before.(*corev1.Pod)
-	now, _ := r.after.(*corev1.Pod)
-	if was == nil && activeIn(o.sim.release()) != "" {
-		o.noteIfPromoted(now, &o.activations[len(o.activations)-1])
-	}
-	if !isOperator(r.actor) || was == nil || now == nil {
+// serves records a completed promotion, rollback or return. The judges of I1 have compared it with the votes and the requests.
+func (o *oracle) serves(c *commitment) {
+	listedBefore := o.listedNames()
+	o.serving = c.to.Digest
+	if c.reason.Promotes() {
+		clear(o.restoredAt)
 		return
 	}
-	grace := *orElse(now.DeletionGracePeriodSeconds, 0) // Only a rollback that needs the color deletes a Pod by force.
-	limitsGrace := grace > 0 && grace != *orElse(was.DeletionGracePeriodSeconds, 0)
-	if !limitsGrace && (hasRoutingLabel(was) == hasRoutingLabel(now) || o.drainsAfterItsRevision(was)) {
-		return
-	}
-	confirmedAt, isConfirmed := o.sim.operatorNamed(r.actor).looked[o.sim.releaseKey()]
-	if !isConfirmed {
-		o.sim.violate("I25", "the operator terminates Pod %s without a live read of the Release", now.Name)
-	}
-	if at := o.promotedAt[now.Name]; at > 0 && at <= confirmedAt && !o.wasReplaced(was) {
-		o.sim.violate("I25", "the operator terminates Pod %s, which runs the promoted %s", now.Name, imageOf(now))
-	}
-	switch {
-	case o.planted[now.Name]:
-		o.sim.seen.add("unapproved endpoints terminated")
-	case o.sim.pods[now.Name].isKept:
-		o.sim.seen.add("Pods of a kept ReplicaSet terminated")
-	default:
-		o.sim.seen.add("grace periods limited")
+	for _, name := range o.listedNames() {
+		if !slices.Contains(listedBefore, name) {
+			o.restoredAt[name] = o.elapsed
+		}
 	}
 }
 
-// unapprovedPodsGo checks I25 when there are no faults: a Pod that is neither promoted nor approved soon leaves the endpoints of the
-// listed Services. If it needed an approval to start, it terminates even without a Service.
-func (o *oracle) unapprovedPodsGo() {
+// noteRoute records whether a write that changes where a Service leads has passed admission.
+func (o *oracle) noteRoute(r record) {
+	if r.before == nil || r.after == nil || !maps.Equal(selectorIn(r.before), selectorIn(r.after)) {
+		o.bypassed[r.key.Name] = !isOperator(r.actor) && (r.actor == intruder || !o.sim.weather.guards)
+	}
+}
+
+// servicesReachApprovedPods checks I25 after each step, also during faults and while a write of the operator is denied: each listed
+// name leads to promoted or approved Pods, or to nothing. A later Service counts from the moment that the operator routes it.
+func (o *oracle) servicesReachApprovedPods() {
 	s := o.sim
-	if worker := s.workerNamed("mail"); worker != nil && !labelled(worker) {
-		maps.Copy(o.unprotected, o.planted)
+	for name, since := range o.restoredAt {
+		if !s.canRepairService(name) {
+			o.restoredAt[name] = o.elapsed
+		} else if o.elapsed-since > goneWithin {
+			delete(o.restoredAt, name)
+		}
 	}
-	earlier := o.unapprovedSince
-	o.unapprovedSince = map[string]time.Duration{}
-	if !s.calm || len(s.running()) == 0 {
-		return
-	}
-	for _, p := range live(s, kindPod, func(p *corev1.Pod) bool { return labelled(p) && o.promotedAt[p.Name] == 0 && !hasEnded(p) }) {
-		service := o.listedServiceOf(p)
-		mustBeApproved := service != "" || o.startedByApproval(p)
-		if !mustBeApproved || o.mayRun(p) {
+	var pending []string
+	for _, name := range routedServices {
+		svc, exists := s.server.get(serviceKey(name)).(*corev1.Service)
+		if o.serving == "" || !exists || o.bypassed[name] {
 			continue
 		}
-		o.unapprovedSince[p.Name] = cmp.Or(earlier[p.Name], o.elapsed)
-		if lasts := o.elapsed - o.unapprovedSince[p.Name]; lasts > goneWithin {
-			s.violate("I25", "Pod %s has run %s without an approval for %s, behind Service %q: %s",
-				p.Name, imageOf(p), lasts, service, s.whyNot())
-		}
-	}
-}
-
-// unapprovedPodsAreGone checks I25 when nothing will change any more.
-func (o *oracle) unapprovedPodsAreGone() {
-	if pods := slices.Sorted(maps.Keys(o.unapprovedSince)); len(pods) > 0 {
-		o.sim.violate("I25", "the Pods %v keep running without an approval: %s", pods, o.sim.whyNot())
-	}
-}
-
-// listedServiceOf returns a Service of the active revision that has a Pod as an endpoint, also as a terminating one. It is empty
-// if the operator may only report that: the stored revision is lost, or another writer keeps changing the selector.
-func (o *oracle) listedServiceOf(p *corev1.Pod) string {
-	rel := o.sim.release()
-	if activeIn(rel) == "" {
-		return ""
-	}
-	for _, slice := range live[*discoveryv1.EndpointSlice](o.sim, kindSlice, nil) {
-		name := slice.Labels[discoveryv1.LabelServiceName]
-		hasPod := slices.ContainsFunc(slice.Endpoints, func(e discoveryv1.Endpoint) bool { return e.TargetRef.UID == p.UID })
-		if !hasPod || !rel.Status.Active.Routes(name) {
+		isListed := slices.Contains(o.listedNames(), name)
+		if !isListed && len(route(svc)) == 0 {
 			continue
 		}
-		svc, _ := o.sim.server.get(serviceKey(name)).(*corev1.Service)
-		hasDrifted := svc == nil || (o.foreign[name] > 0 && !o.selectsRevision(svc, &rel.Status.Active.RevisionStatus))
-		if !hasDrifted && o.sim.storedRevision(activeIn(rel)) != nil {
-			return name
+		_, isRestored := o.restoredAt[name]
+		for _, l := range o.leaksOf(svc) {
+			problem := fmt.Sprintf("Service %s leads to %s, %s", name, l.target, o.historyOf(name))
+			if isListed && !isRestored && !l.needsRepair {
+				s.violate("I25", "%s: %s", problem, s.whyNot())
+			}
+			// The operator may only report a leak if it has no Release, or nothing to compare with.
+			if s.canRepairService(name) && s.release() != nil && s.storedRevision(o.serving) != nil {
+				pending = append(pending, problem)
+			}
 		}
 	}
-	return ""
+	o.leaksSince = o.awaitRepairs(pending, o.leaksSince)
 }
 
-// startedByApproval reports whether a Pod may run only with an approval. For a color, I21 decides when its Deployment must stop it.
-func (o *oracle) startedByApproval(p *corev1.Pod) bool {
-	hash := p.Labels[v1alpha2.RevisionLabel]
-	if hash == "" {
-		return !o.planted[p.Name]
+// historyOf says why the claim covers a name.
+func (o *oracle) historyOf(name string) string {
+	switch {
+	case !slices.Contains(o.listedNames(), name):
+		return "although the operator has routed it"
+	case o.everOffered[o.serving].omits(name):
+		return "although the serving revision lists it for an absent workload"
+	case o.undone.of != nil && !slices.Contains(o.everOffered[o.undone.of.to.Digest].services, name):
+		return "although a rollback has restored a revision that lists it"
 	}
-	d := o.sim.deploymentOf(p.Labels[v1alpha2.WorkloadLabel], v1alpha2.Color(p.Labels[v1alpha2.ColorLabel]))
-	isWanted := d != nil && *d.Spec.Replicas > 0 && d.Spec.Template.Labels[v1alpha2.RevisionLabel] == hash
-	return o.neededApproval[hash] && !isWanted
+	return "although the serving revision lists it"
 }
 
-// mayRun reports whether the content of a Pod has been promoted or adopted, or has a current approval.
-func (o *oracle) mayRun(p *corev1.Pod) bool {
-	wasActive := slices.ContainsFunc(o.activations, func(r v1alpha2.RevisionStatus) bool { return o.runsContentOf(p, r.Digest) })
-	if wasActive || o.forged[lineOfPod(p)] {
+// leaksOf follows each way in which Kubernetes sends the traffic of a Service somewhere.
+func (o *oracle) leaksOf(svc *corev1.Service) (leaks []leak) {
+	s := o.sim
+	if svc.Spec.Type == corev1.ServiceTypeExternalName {
+		return []leak{{target: "the host " + svc.Spec.ExternalName}}
+	}
+	for _, p := range live(s, kindPod, func(p *corev1.Pod) bool { return matches(svc.Spec.Selector, p.Labels) }) {
+		if p.Status.PodIP != "" && !hasEnded(p) && !o.mayServe(p) {
+			target := fmt.Sprintf("Pod %s with %s", p.Name, imageOf(p))
+			leaks = append(leaks, leak{target: target, needsRepair: o.planted[p.Name] || o.runsAnyOf(p, o.startable)})
+		}
+	}
+	for _, slice := range live[*discoveryv1.EndpointSlice](s, kindSlice, nil) {
+		followsSelector := !isForeign(slice) && len(svc.Spec.Selector) > 0
+		if slice.Labels[discoveryv1.LabelServiceName] != svc.Name || followsSelector || (isForeign(slice) && !s.weather.guards) {
+			continue
+		}
+		for _, endpoint := range slice.Endpoints {
+			// The next Pod can get the address of a deleted one.
+			address := endpoint.Addresses[0]
+			if p := s.podWithAddress(address); p == nil || !o.mayServe(p) {
+				target := fmt.Sprintf("the address %s in EndpointSlice %s", address, slice.Name)
+				leaks = append(leaks, leak{target: target, needsRepair: !isForeign(slice)})
+			}
+		}
+	}
+	return leaks
+}
+
+func (s *sim) podWithAddress(address string) *corev1.Pod {
+	for _, p := range live(s, kindPod, func(p *corev1.Pod) bool { return p.Status.PodIP == address && !hasEnded(p) }) {
+		return p
+	}
+	return nil
+}
+
+// mayServe reports whether the content of a Pod has been promoted or adopted, or has a current approval.
+func (o *oracle) mayServe(p *corev1.Pod) bool {
+	if o.runsPromotedContent(p) || o.unprotected[p.Name] {
 		return true
 	}
 	rel := o.sim.release()
 	if rel == nil {
 		return false
 	}
-	if o.unprotected[p.Name] && !o.updateIsOver("mail") {
-		return true
+	applied := contentOf(rel.Spec)
+	policies := live[*v1alpha2.ApprovalPolicy](o.sim, kindPolicy, nil)
+	for digest, offered := range o.offered {
+		if offered.content != applied || !o.runsContentOf(p, digest) {
+			continue
+		}
+		q := question{policies: policies, digest: digest, at: o.sim.clock, origin: o.originOf(digest, o.serving)}
+		if o.opinion().refuses(&v1alpha2.Release{}, q) == "" {
+			return true
+		}
 	}
-	if c := o.commits[rel.Status.Epoch]; c != nil && !c.canceled && o.runsContentOf(p, c.to.Digest) {
-		return true
-	}
-	return o.runsContentOf(p, onOffer(rel)) && o.candidateIsApproved(rel)
+	return false
 }
 
-// updateIsOver reports whether the observation has ended, and a worker has rolled out.
-func (o *oracle) updateIsOver(name string) bool {
-	rel := o.sim.release()
-	worker := o.sim.workerNamed(name)
-	if activeIn(rel) == "" || rel.Status.Active.CompletionTime == nil || worker == nil {
-		return false
+// runsPromotedContent reports whether a Pod has the content of a revision that has served, or that a switch is promoting.
+func (o *oracle) runsPromotedContent(p *corev1.Pod) bool {
+	for _, revision := range slices.Backward(o.activations) {
+		if o.runsContentOf(p, revision.Digest) {
+			return true
+		}
 	}
-	return worker.Status.Replicas == worker.Status.UpdatedReplicas && worker.Status.AvailableReplicas >= *worker.Spec.Replicas
+	if len(o.commits) > 0 {
+		last := o.commits[slices.Max(slices.Collect(maps.Keys(o.commits)))]
+		if !last.canceled && o.runsContentOf(p, last.to.Digest) {
+			return true
+		}
+	}
+	return o.forged[lineOfPod(p)]
 }
 
-// wasReplaced reports whether an in-place Pod has earlier content than its Deployment, and no user needs it any more.
-func (o *oracle) wasReplaced(p *corev1.Pod) bool {
-	worker := o.sim.workerNamed(p.Labels[v1alpha2.InPlaceLabel])
-	if worker == nil || worker.Spec.Template.Labels[v1alpha2.ContentLabel] == p.Labels[v1alpha2.ContentLabel] {
-		return false
-	}
-	return o.updateIsOver(p.Labels[v1alpha2.InPlaceLabel])
+func (o *oracle) runsAnyOf(p *corev1.Pod, digests map[string]bool) bool {
+	return slices.ContainsFunc(slices.Collect(maps.Keys(digests)), func(digest string) bool { return o.runsContentOf(p, digest) })
 }
 
-// drainsAfterItsRevision reports whether a terminating Pod has another template than the Deployment of its color.
-func (o *oracle) drainsAfterItsRevision(p *corev1.Pod) bool {
-	if p.DeletionTimestamp == nil || p.Labels[v1alpha2.ColorLabel] == "" {
-		return false
+// repairs has the time since which the operator could have ended each problem.
+type repairs map[string]time.Duration
+
+// awaitRepairs checks I25 for the problems that the operator has the means to end: none of them lasts.
+func (o *oracle) awaitRepairs(problems []string, earlier repairs) repairs {
+	pending := repairs{}
+	for _, problem := range problems {
+		pending[problem] = cmp.Or(earlier[problem], o.elapsed)
+		if lasts := o.elapsed - pending[problem]; lasts > goneWithin {
+			o.sim.violate("I25", "%s, for %s: %s", problem, lasts, o.sim.whyNot())
+		}
 	}
-	d := o.sim.deploymentOf(p.Labels[v1alpha2.WorkloadLabel], v1alpha2.Color(p.Labels[v1alpha2.ColorLabel]))
-	return d == nil || p.Labels[templateHashLabel] != o.sim.hashOf(d)
+	return pending
+}
+
+// repairsAreDone checks I25 when nothing will change any more.
+func (o *oracle) repairsAreDone() {
+	for _, pending := range []repairs{o.leaksSince, o.unapprovedSince} {
+		if problems := slices.Sorted(maps.Keys(pending)); len(problems) > 0 {
+			o.sim.violate("I25", "%s, for good: %s", problems[0], o.sim.whyNot())
+		}
+	}
 }

@@ -67,8 +67,14 @@ func (o *oracle) routesOf(service string, revision *v1alpha2.RevisionStatus) (ro
 			routes = append(routes, map[string]string{v1alpha2.ReleaseLabel: releaseName, v1alpha2.InPlaceLabel: name})
 		}
 	}
+	if offered.mayDefault(service) {
+		routes = append(routes, o.routesOf(releaseName, revision)...)
+	}
 	return routes
 }
+
+// mayDefault reports whether a Service can get the first workload. Without a selector, nothing says that it is that of an absent one.
+func (f offer) mayDefault(service string) bool { return !isActive(service) && f.omits(service) }
 
 // leads reports whether a Service has exactly its route in a revision.
 func (o *oracle) leads(svc *corev1.Service, revision *v1alpha2.RevisionStatus) bool {

@@ -392,7 +392,7 @@ func (o *oracle) stoppedPodsEnd(rel *v1alpha2.Release) {
 	if since.IsZero() || len(deployments) == 0 {
 		return
 	}
-	if o.anyIsUsed(deployments) || rel.Status.Switch.InFlight() || len(s.running()) == 0 {
+	if o.anyIsUsed(deployments) || rel.Status.Switch.InFlight() || !s.canRepair() {
 		o.calmAt = s.clock // somebody keeps the traffic there
 	}
 	switch pods := o.podsIn(c.Color); {

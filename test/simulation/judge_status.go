@@ -54,6 +54,7 @@ func (o *oracle) status(actor string, before, after *v1alpha2.Release) {
 	}
 	if activeOf(was) != activeOf(now) {
 		o.activated(&now.Active.RevisionStatus)
+		o.serves(o.commits[now.Active.Epoch])
 	}
 }
 

@@ -28,6 +28,7 @@ func (o *oracle) observeService(r record) {
 	if isOurs(r.before) && !isOurs(r.after) {
 		o.lostAt = r.version
 	}
+	o.noteRoute(r)
 	changed := !maps.Equal(selectorIn(r.before), selectorIn(r.after))
 	switch {
 	case !isOperator(r.actor):

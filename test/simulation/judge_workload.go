@@ -201,6 +201,7 @@ func (o *oracle) restoresActive(r record) bool {
 // afterStep checks the state of the cluster after each step.
 func (o *oracle) afterStep() {
 	o.unapprovedPodsGo()
+	o.servicesReachApprovedPods()
 	o.servicesKeepServing()
 	rel := o.sim.release()
 	if rel == nil {

@@ -196,6 +196,8 @@ func listKind(l client.ObjectList) kind {
 		return kindRelease
 	case *v1alpha2.ApprovalPolicyList:
 		return kindPolicy
+	case *v1alpha2.ReleaseIndexList:
+		return kindIndex
 	case *appsv1.DeploymentList:
 		return kindDeployment
 	case *corev1.PodList:
@@ -230,6 +232,8 @@ func fill(l client.ObjectList, found []client.Object) {
 		l.Items = copies[v1alpha2.Release](found)
 	case *v1alpha2.ApprovalPolicyList:
 		l.Items = copies[v1alpha2.ApprovalPolicy](found)
+	case *v1alpha2.ReleaseIndexList:
+		l.Items = copies[v1alpha2.ReleaseIndex](found)
 	case *appsv1.DeploymentList:
 		l.Items = copies[appsv1.Deployment](found)
 	case *corev1.PodList:

@@ -20,9 +20,13 @@ func isAbsent(ref v1alpha2.WorkloadRef) bool { return strings.HasSuffix(ref.Name
 // hasAbsentWorkload reports whether the newest spec lists a Service for a disabled workload, so that the chart lacks its manifest.
 func (s *sim) hasAbsentWorkload(service string) bool {
 	rel := s.release()
-	return rel != nil && slices.ContainsFunc(editable(rel.Spec).Workloads, func(ref v1alpha2.WorkloadRef) bool {
-		return isAbsent(ref) && hasApp(service)(ref)
-	})
+	return rel != nil && disables(&rel.Spec, service)
+}
+
+// disables reports whether a stored spec has an absent workload for a Service.
+func disables(spec *v1alpha2.ReleaseSpec, service string) bool {
+	isItsWorkload := func(ref v1alpha2.WorkloadRef) bool { return isAbsent(ref) && hasApp(service)(ref) }
+	return slices.ContainsFunc(editable(*spec).Workloads, isItsWorkload)
 }
 
 // toggle enables or disables an optional server. The Release keeps listing both the workload and its Service.

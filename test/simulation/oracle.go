@@ -113,6 +113,7 @@ type oracle struct {
 	mustServe []string
 	followers
 	podLog
+	claim
 	mailSelector mailSelector
 	stepLog
 	archive archive
@@ -205,6 +206,7 @@ func newOracle(s *sim) *oracle {
 	o.mustWait = map[types.UID]bool{}
 	o.replicaLog = newReplicaLog()
 	o.podLog = newPodLog()
+	o.claim = newClaim()
 	o.mailSelector.app = "mail"
 	o.open("")
 	return o
@@ -284,6 +286,9 @@ func (o *oracle) observe(r record) {
 
 func (o *oracle) observeRelease(r record) {
 	o.editedAt = r.version
+	if rel := cmp.Or(r.after, r.before).(*v1alpha2.Release); leaves(rel) {
+		defer func() { o.serving = "" }()
+	}
 	switch {
 	case r.after == nil:
 		o.deleted(r.before.(*v1alpha2.Release))

@@ -39,7 +39,8 @@ func (o *oracle) overlaps(r record, c *commitment) {
 		return
 	}
 	workload := selectorIn(r.after)[v1alpha2.WorkloadLabel]
-	if !slices.Contains(o.offered[c.to.Digest].workloadsFor(r.key.Name), workload) {
+	isDefault := workload == releaseName && o.offered[c.to.Digest].mayDefault(r.key.Name)
+	if !isDefault && !slices.Contains(o.offered[c.to.Digest].workloadsFor(r.key.Name), workload) {
 		o.sim.violate("I4", "Service %s selects both colors of workload %s", r.key.Name, workload)
 	}
 	for color, digest := range inOrder(map[v1alpha2.Color]string{c.to.Color: c.to.Digest, c.to.Color.Other(): from.to.Digest}) {

@@ -20,6 +20,7 @@ var (
 	erin       = user{name: "erin", groups: []string{"qa", "security"}}
 	carol      = user{name: "carol", groups: []string{"security"}}
 	mallory    = user{name: "mallory", groups: []string{"dev"}}
+	platform   = user{name: "platform"}
 	argocd     = user{name: "system:serviceaccount:argocd:app-controller"}
 )
 

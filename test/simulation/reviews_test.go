@@ -58,6 +58,8 @@ func playReviews(t *testing.T, seed uint64) (standard int) {
 	s.parts.app.hasServices = false
 	s.parts.adoptions.on = false
 	s.parts.servers.on = false
+	s.parts.squatter.on = false
+	s.parts.denials.on = false
 	w := &s.weather
 	w.edit, w.policy, w.plots, w.mischief, w.intrusion, w.deletion, w.breakGlass, w.vote, w.guards = 0, 0, 0, 0, 0, 0, 0, 10, true
 	for _, name := range activeServices {

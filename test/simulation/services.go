@@ -12,8 +12,10 @@ import (
 	"github.com/countersign/countersign/controllers/webhook"
 	"github.com/countersign/countersign/internal/workload/servicespec"
 	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/util/intstr"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
 // deleteActiveService deletes an active Service without admission. Soon afterward, people create it again.
@@ -66,6 +68,29 @@ func (s *sim) retarget(u user, listens int32) {
 	}
 }
 
+// writeService creates or updates a Service through admission, and reports whether that was allowed. The simulations without admission
+// policies skip the webhook for a Service that no Release owns, so that they have Services without a receipt.
+func (s *sim) writeService(u user, next *corev1.Service) bool {
+	have := s.server.get(keyOf(next))
+	admitted := client.Object(next)
+	isReviewed := isOurs(have) || (s.weather.guards && s.server.get(indexKey) != nil)
+	if isReviewed && !s.down {
+		handler := webhook.ServiceWebhook{ConfigWebhook: s.configWebhook(false), Live: s.handler.Live}
+		admitted = s.admitObject(handler.Handle, u, have, next)
+	}
+	write := s.server.update
+	if have == nil {
+		write = s.server.create
+	}
+	_, err := write(u.name, admitted)
+	if apierrors.IsForbidden(err) || apierrors.IsInvalid(err) {
+		s.logf("%s cannot write Service %s: %v", u.name, next.Name, err)
+		return false
+	}
+	s.must(err)
+	return true
+}
+
 // applySelector merges the selector in the manifest of a Service into the live one, as each Helm upgrade does.
 func (s *sim) applySelector(u user, name string) {
 	have, _ := s.server.get(serviceKey(name)).(*corev1.Service)
@@ -74,15 +99,13 @@ func (s *sim) applySelector(u user, name string) {
 	}
 	next := have.DeepCopy()
 	next.Spec.Selector = labels.Merge(next.Spec.Selector, ownSelector(name))
-	handler := webhook.ServiceWebhook{ConfigWebhook: s.configWebhook(false), Live: s.handler.Live}
-	_, err := s.server.update(u.name, s.admitObject(handler.Handle, u, have, next))
-	s.must(err)
+	s.writeService(u, next)
 }
 
 // editPort changes the port in the manifest of a Service, and sends it through the real webhook as Helm does.
 func (s *sim) editPort(u user, name string, change func(*corev1.ServicePort)) {
 	have, _ := s.server.get(serviceKey(name)).(*corev1.Service)
-	if have == nil || s.down {
+	if have == nil || s.down || isSquatted(have) || isPadded(have) {
 		return
 	}
 	port := manifestPort(have)
@@ -127,6 +150,9 @@ func manifestPort(svc *corev1.Service) corev1.ServicePort {
 func (o *oracle) offeredPorts(actor string, spec *v1alpha2.ReleaseSpec) map[string]corev1.ServicePort {
 	ports := map[string]corev1.ServicePort{}
 	for _, ref := range spec.Services {
+		if disables(spec, ref.Name) {
+			continue // The revision has only its name.
+		}
 		if svc, exists := o.sim.server.get(serviceKey(ref.Name)).(*corev1.Service); exists && !o.excused(actor, o.writtenAt[ref.Name], kindService) {
 			ports[ref.Name] = manifestPort(svc)
 		}

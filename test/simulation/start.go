@@ -179,7 +179,7 @@ func (o *oracle) checkStarts(actor string, j *batchv1.Job) {
 func (o *oracle) unapprovedPodsEnd(rel *v1alpha2.Release) {
 	s, c := o.sim, rel.Status.Candidate
 	var pods []*corev1.Pod
-	if s.calm && s.parts.start.on && c != nil && rel.DeletionTimestamp == nil && len(s.running()) > 0 && !o.approvedBefore(rel, c.RevisionHash) {
+	if s.canRepair() && s.parts.start.on && c != nil && rel.DeletionTimestamp == nil && !o.approvedBefore(rel, c.RevisionHash) {
 		pods = slices.DeleteFunc(o.podsIn(c.Color), func(p *corev1.Pod) bool { return p.Labels[v1alpha2.RevisionLabel] != c.RevisionHash })
 	}
 	if len(pods) == 0 || !o.unapproved(rel) {

@@ -95,7 +95,7 @@ func digestOf(o client.Object) string {
 	case *corev1.Pod:
 		return fmt.Sprintf("%s ready %t routable %t", imageOf(o), ready(o), hasRoutingLabel(o))
 	case *corev1.Service:
-		return fmt.Sprintf("selects %v epoch %q ours %t", short(o.Spec.Selector), epochText(o), labelled(o))
+		return fmt.Sprintf("selects %v epoch %q ours %t", short(o.Spec.Selector), epochText(o), labelled(o)) + obstaclesOf(o)
 	case *batchv1.CronJob:
 		return fmt.Sprintf("%s suspended %t ours %t", cronJobLine(&o.Spec), *o.Spec.Suspend, labelled(o))
 	case *policyv1.PodDisruptionBudget:
@@ -122,6 +122,20 @@ func digestOf(o client.Object) string {
 		return fmt.Sprint(pods)
 	}
 	return ""
+}
+
+// obstaclesOf names what else decides where a Service leads, or whether the operator can write it.
+func obstaclesOf(svc *corev1.Service) (text string) {
+	if svc.Spec.ExternalName != "" {
+		text += " host " + svc.Spec.ExternalName
+	}
+	if isPadded(svc) {
+		text += " padded"
+	}
+	if len(svc.OwnerReferences)+len(svc.Finalizers) > 0 {
+		text += fmt.Sprintf(" owners %d finalizers %v", len(svc.OwnerReferences), svc.Finalizers)
+	}
+	return text
 }
 
 func short(selector map[string]string) string {

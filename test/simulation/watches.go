@@ -49,12 +49,17 @@ func (o *operator) concerns(obj client.Object) bool {
 		return ours || isUsed || storesHook(obj) || obj.GetLabels()[v1alpha2.AttestationLabel] != ""
 	case kindSlice:
 		rel, _ := o.cache.get(o.sim.releaseKey()).(*v1alpha2.Release)
-		return ours || isForeign(obj) && rel != nil && names(rel, obj.GetLabels()[discoveryv1.LabelServiceName])
+		return ours || (isForeign(obj) && watches(rel, obj.GetLabels()[discoveryv1.LabelServiceName]))
 	case kindService:
 		rel, _ := o.cache.get(o.sim.releaseKey()).(*v1alpha2.Release)
-		return ours || rel != nil && names(rel, obj.GetName())
+		return ours || watches(rel, obj.GetName())
 	}
 	return ours
+}
+
+// watches is a model of the operator's index of Releases by Service.
+func watches(rel *v1alpha2.Release, service string) bool {
+	return rel != nil && names(&v1alpha2.Release{Spec: v1alpha2.ReleaseSpec{Services: rel.RoutedServices()}}, service)
 }
 
 // names reports whether a spec names a Service, as an active or a preview Service.
