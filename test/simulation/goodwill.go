@@ -44,8 +44,8 @@ func (s *sim) atRest() {
 	for _, ref := range a.Services {
 		svc, _ := s.server.get(serviceKey(ref.Name)).(*corev1.Service)
 		leads := svc != nil && s.oracle.leads(svc, &a.RevisionStatus)
-		if svc == nil && !names(rel, ref.Name) {
-			continue // removed from the spec, and then deleted
+		if svc == nil && (!names(rel, ref.Name) || disables(&rel.Spec, ref.Name)) {
+			continue // removed from the spec or disabled, and then deleted
 		}
 		if !leads && stalled == nil {
 			s.violate("I12", "Service %s does not select %s, and condition Stalled is missing", ref.Name, a.Color)

@@ -265,6 +265,9 @@ func (o *oracle) parked(r record) {
 	if rel != nil && rel.Status.Active != nil {
 		a := rel.Status.Active
 		led := slices.ContainsFunc(a.Services, func(s v1alpha2.RoutedService) bool { return s.Name == before.Name })
+		if o.offered[a.Digest].omits(before.Name) && !o.hasReadyPod(before.Spec.Selector) {
+			return // People have approved the absence of its workload, and it has no Pod to lose.
+		}
 		if led || before.Spec.Selector[v1alpha2.ColorLabel] == string(a.Color) {
 			o.sim.violate("I2", "Service %s loses its Pods, but %s is active", r.key.Name, a.Color)
 		}
