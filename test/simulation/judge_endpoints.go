@@ -205,12 +205,15 @@ type repairs map[string]time.Duration
 
 // awaitRepairs checks I25 for the problems that the operator has the means to end: none of them lasts.
 func (o *oracle) awaitRepairs(problems []string, earlier repairs) repairs {
+	// A problem that has just ended has also lasted through the last leap of the clock.
+	for problem, since := range inOrder(earlier) {
+		if lasts := o.elapsed - since; lasts > goneWithin {
+			o.sim.violate("I25", "%s, for %s: %s", problem, lasts, o.sim.whyNot())
+		}
+	}
 	pending := repairs{}
 	for _, problem := range problems {
 		pending[problem] = cmp.Or(earlier[problem], o.elapsed)
-		if lasts := o.elapsed - pending[problem]; lasts > goneWithin {
-			o.sim.violate("I25", "%s, for %s: %s", problem, lasts, o.sim.whyNot())
-		}
 	}
 	return pending
 }
