@@ -108,15 +108,26 @@ func guardService(actor string, before, after client.Object) string {
 	return guardEpoch(was, now)
 }
 
+// maxServiceBytes is the size limit of a Service that a Release owns, or may have to take.
+const maxServiceBytes = 64 << 10
+
 // guardName is a model of the policy no-foreign-endpoints for a Service that no Release owns.
 func (s *sim) guardName(actor string, before, after client.Object) string {
 	now, exists := after.(*corev1.Service)
-	if !exists || isOperator(actor) || isOurs(before) || isOurs(after) || s.index().Promoted[now.Name] == "" {
+	if !exists || isOperator(actor) || isOurs(before) || isOurs(after) {
 		return ""
 	}
-	keepsSpec := before != nil && equality.Semantic.DeepEqual(before.(*corev1.Service).Spec, now.Spec)
-	leadsNowhere := len(now.Spec.Selector) == 0 && now.Spec.ExternalName == "" && len(now.OwnerReferences) == 0
-	return unless(keepsSpec || leadsNowhere, "a Release routes this name")
+	was, existed := before.(*corev1.Service)
+	isReserved := s.index().Promoted[now.Name] != ""
+	isReturned := s.index().Returned[now.Name] != ""
+	keepsSpec := existed && equality.Semantic.DeepEqual(was.Spec, now.Spec)
+	selectsNothing := now.Spec.Selector[v1alpha2.ReleaseLabel] != "" && now.Spec.Selector[v1alpha2.ColorLabel] == v1alpha2.ColorNone
+	leadsNowhere := selectsNothing && now.Spec.ExternalName == "" && len(now.OwnerReferences) == 0
+	if isReserved && !keepsSpec && !leadsNowhere {
+		return "a Release routes this name"
+	}
+	growsTooLarge := now.Size() > maxServiceBytes && (!existed || now.Size() > was.Size())
+	return unless(!growsTooLarge || (!isReserved && !isReturned), "a Release may have to write this Service")
 }
 
 // guardSlice is a model of the same policy for new endpoints.
