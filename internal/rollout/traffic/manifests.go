@@ -46,8 +46,7 @@ func (t *State) narrowSelectorIfNeeded(adopted *v1alpha2.AdoptedStatus, svc *wor
 	t.narrowingSelectors = true
 	switch {
 	case svc.Owner != "":
-		t.epoch = t.nextEpoch()
-		t.writeOwnership(effect.TakeOwnership{Seen: svc.Seen(), Restore: narrowed, Epoch: t.epoch})
+		t.writeOwnership(effect.TakeOwnership{Seen: svc.Seen(), Restore: narrowed, Epoch: t.ownershipEpoch()})
 	case svc.InIndex && svc.ForeignEndpoints == "":
 		t.writeOwnership(effect.TakeOwnership{Seen: svc.Seen(), Restore: narrowed})
 	}

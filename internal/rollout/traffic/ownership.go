@@ -74,7 +74,7 @@ func (t *State) takeBackServices() {
 
 		write := effect.TakeBackService{Seen: svc.Seen(), From: svc.Owner}
 		if svc.Owner != "" {
-			t.epoch = max(t.nextEpoch(), svc.Epoch+1)
+			t.epoch = max(t.ownershipEpoch(), svc.Epoch+1)
 			write.Epoch = t.epoch
 		}
 		if isOwn || len(svc.Ports) == 0 {
@@ -98,8 +98,9 @@ func (t *State) withholdReservedServices() {
 			continue
 		}
 		wasRouted := t.active.PromotedPorts()[svc.Name] != ""
+		servesOnlyCandidates := t.reachesUnpromotedColor(svc) && !t.hasOtherEndpoints(svc)
 		switch {
-		case !wasRouted && !svc.Unrouted && t.in.WhereElseLeads(svc) != "":
+		case !wasRouted && !svc.Unrouted && t.in.WhereElseLeads(svc) != "" && !servesOnlyCandidates:
 		case svc.Owner == "":
 			if svc.InIndex {
 				t.writeOwnership(effect.TakeOwnership{Seen: svc.Seen(), Unroute: true})
@@ -121,8 +122,7 @@ func (t *State) hasStartedWorkload(svc *world.Service) bool {
 // routeToStartedWorkload does not wait for the promotion, because the candidate may need that workload to become ready.
 func (t *State) routeToStartedWorkload(svc *world.Service) {
 	if slot := t.in.NewestBackendOf(svc).Slot(v1alpha2.Blue); svc.Slot() != slot {
-		t.epoch = t.nextEpoch()
-		t.writeOwnership(effect.TakeOwnership{Seen: svc.Seen(), Restore: slot.Labels(t.in.Release.Name), Epoch: t.epoch})
+		t.writeOwnership(effect.TakeOwnership{Seen: svc.Seen(), Restore: slot.Labels(t.in.Release.Name), Epoch: t.ownershipEpoch()})
 	}
 }
 
@@ -177,7 +177,7 @@ func (t *State) takeOwnership(adopted *v1alpha2.AdoptedStatus) {
 //guard:i1
 func (t *State) takeOwnershipOf(adopted *v1alpha2.AdoptedStatus, svc *world.Service) {
 	selectsAllowedColor := svc.Color != "" && t.in.MayServe(t.active, svc.Color)
-	matchesCandidate := t.selectsCandidate(svc.Selector)
+	matchesCandidate := t.selectsCandidate(svc.Selector) || t.reachesUnpromotedColor(svc)
 	hasTraffic := t.hasOtherEndpoints(svc) || maps.Equal(svc.Selector, selectorOfOldPods(adopted, svc))
 
 	switch {
@@ -194,8 +194,7 @@ func (t *State) takeOwnershipOf(adopted *v1alpha2.AdoptedStatus, svc *world.Serv
 			"Service %s has no selector, so the operator cannot keep its traffic on the adopted Pods", svc.Name).
 			Advise("Add the selector to its manifest again")
 	case t.selectsUnpromotedInPlace(svc):
-		t.epoch = t.nextEpoch()
-		t.writeOwnership(effect.TakeOwnership{Seen: svc.Seen(), Restore: svc.Manifest.Selector, Epoch: t.epoch})
+		t.writeOwnership(effect.TakeOwnership{Seen: svc.Seen(), Restore: svc.Manifest.Selector, Epoch: t.ownershipEpoch()})
 	case selectsAllowedColor, !matchesCandidate && len(svc.Selector) > 0:
 		// The selector can stay.
 		if svc.Owner == "" {
@@ -203,8 +202,7 @@ func (t *State) takeOwnershipOf(adopted *v1alpha2.AdoptedStatus, svc *world.Serv
 		}
 	case selectsBlueOrGreen(svc) && adopted.Selector(svc.Name) != nil:
 		// It was changed to select an unapproved revision instead of the adopted Deployment.
-		t.epoch = t.nextEpoch()
-		t.writeOwnership(effect.TakeOwnership{Seen: svc.Seen(), Restore: selectorOfOldPods(adopted, svc), Epoch: t.epoch})
+		t.writeOwnership(effect.TakeOwnership{Seen: svc.Seen(), Restore: selectorOfOldPods(adopted, svc), Epoch: t.ownershipEpoch()})
 	case svc.Color != "" || svc.Owner != "":
 		t.unrouteService(svc)
 	default:
@@ -228,6 +226,14 @@ func (t *State) selectsUnpromotedInPlace(svc *world.Service) bool {
 	return svc.Slot().IsInPlace() && svc.Owner != "" && !t.in.WasPromoted(t.active, svc) && hasSafeSelector
 }
 
+// ownershipEpoch returns the epoch for a selector that changes outside a switch. All such writes of a decision share one.
+func (t *State) ownershipEpoch() int64 {
+	if t.epoch == t.in.Release.Status.Epoch {
+		t.epoch = t.nextEpoch()
+	}
+	return t.epoch
+}
+
 // writeOwnership adds the write, and notes that the Release does not own all its Services yet.
 func (t *State) writeOwnership(write effect.TakeOwnership) {
 	t.takingOwnership = true
@@ -236,8 +242,7 @@ func (t *State) writeOwnership(write effect.TakeOwnership) {
 
 // unrouteService makes a Service select nothing, after it was changed to select an unapproved revision.
 func (t *State) unrouteService(svc *world.Service) {
-	t.epoch = t.nextEpoch()
-	t.writeOwnership(effect.TakeOwnership{Seen: svc.Seen(), Unroute: true, Epoch: t.epoch})
+	t.writeOwnership(effect.TakeOwnership{Seen: svc.Seen(), Unroute: true, Epoch: t.ownershipEpoch()})
 }
 
 // selectsBlueOrGreen reports whether a Service selects one color, and not the adopted Deployment.
@@ -250,6 +255,12 @@ func selectsBlueOrGreen(svc *world.Service) bool {
 // selectsCandidate reports whether a selector would match Pods of the candidate in either color.
 func (t *State) selectsCandidate(selector map[string]string) bool {
 	return t.in.CandidateBehind(selector).Workload != ""
+}
+
+// reachesUnpromotedColor reports whether the selector of a manifest matches Pods that an earlier candidate has left in a color.
+func (t *State) reachesUnpromotedColor(svc *world.Service) bool {
+	isReached := func(color v1alpha2.Color) bool { return svc.Endpoints.Of(color) > 0 && !t.in.MayServe(t.active, color) }
+	return !svc.IsRouted() && (isReached(v1alpha2.Blue) || isReached(v1alpha2.Green))
 }
 
 // hasOtherEndpoints reports whether a Service has endpoints that are not of the candidate. The Pods that a deleted Release has left

@@ -63,7 +63,8 @@ func (t *State) isDeletable(svc *world.Service) bool {
 	if t.active == nil && t.in.RevisionOfDeletedRelease.Digest != "" {
 		return svc.Deletable
 	}
-	wasRouted := t.active.PromotedPorts()[svc.Name] != "" || svc.Color != ""
+	isBeingTakenBack := t.active != nil && v1alpha2.HasService(t.active.ServicesToReclaim, svc.Name)
+	wasRouted := t.active.PromotedPorts()[svc.Name] != "" || svc.Color != "" || isBeingTakenBack
 	workload := t.in.Spec.Workload(t.in.NewestBackendOf(svc).Workload)
 	isOptional := workload != nil && workload.Optional // Helm deletes a Service before its Deployment.
 	return !wasRouted && (svc.Deletable || isOptional || !isInSpec || !t.in.HasPreview(svc))

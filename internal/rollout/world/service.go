@@ -392,7 +392,8 @@ func (w *World) MustLeadNowhere(active *v1alpha2.ActiveStatus, svc *Service) boo
 	cand := w.Release.Status.Candidate
 	isOfCandidate := cand != nil && slices.Contains(cand.ServicesWithoutWorkload, svc.Name)
 	if active == nil {
-		return isOfCandidate && !w.WasPromoted(nil, svc)
+		servesDeletedRelease := w.WasPromoted(nil, svc) || (svc.Color != "" && svc.Revision != "")
+		return isOfCandidate && !servesDeletedRelease
 	}
 	return !active.Routes(svc.Name) && (isOfCandidate || active.Reserves(svc.Name))
 }
