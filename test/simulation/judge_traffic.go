@@ -84,6 +84,12 @@ func (o *oracle) narrowed(r record) {
 	o.sim.seen.add("services limited to one revision")
 }
 
+// startsEarly reports whether a new in-place workload runs before the promotion, because the candidate may need it to become ready.
+func (o *oracle) startsEarly(workload string) bool {
+	rel := o.sim.release()
+	return rel != nil && rel.Status.Candidate != nil && slices.Contains(rel.Status.Candidate.StartedWorkloads, workload)
+}
+
 // moved checks a selector that the operator changed.
 func (o *oracle) moved(r record) {
 	after := r.after.(*corev1.Service)
@@ -111,6 +117,9 @@ func (o *oracle) moved(r record) {
 	}
 	epoch, _ := number(epochText(after))
 	c := o.commits[epoch]
+	if c == nil && o.startsEarly(selector[v1alpha2.InPlaceLabel]) {
+		return // The judge of the endpoints checks that people have approved its Pods.
+	}
 	switch {
 	case c == nil:
 		o.sim.violate("I9", "Service %s selects %s in epoch %d, which was never committed", after.Name, color, epoch)
