@@ -98,9 +98,8 @@ func (t *State) withholdReservedServices() {
 			continue
 		}
 		wasRouted := t.active.PromotedPorts()[svc.Name] != ""
-		servesOnlyCandidates := t.reachesUnpromotedColor(svc) && !t.hasOtherEndpoints(svc)
 		switch {
-		case !wasRouted && !svc.Unrouted && t.in.WhereElseLeads(svc) != "" && !servesOnlyCandidates:
+		case !wasRouted && !svc.Unrouted && t.in.WhereElseLeads(svc) != "":
 		case svc.Owner == "":
 			if svc.InIndex {
 				t.writeOwnership(effect.TakeOwnership{Seen: svc.Seen(), Unroute: true})
