@@ -192,8 +192,9 @@ func (s *sim) colorsAtRest(rel *v1alpha2.Release) {
 		case st.Previous != nil && st.Previous.Color == color:
 			workloads = s.oracle.offered[st.Previous.Digest].blueGreen
 		}
-		// During a selector conflict, the operator writes nothing to the candidate's color.
-		isHeldByConflict := stalledBy(v1alpha2.ReasonSelectorConflict)(st) && st.Candidate != nil && st.Candidate.Color == color
+		// While a listed Service reaches other Pods, the operator writes nothing to the candidate's color.
+		hasConflict := stalledBy(v1alpha2.ReasonSelectorConflict)(st) || stalledBy(v1alpha2.ReasonForeignEndpoints)(st)
+		isHeldByConflict := hasConflict && st.Candidate != nil && st.Candidate.Color == color
 		for _, d := range s.deploymentsIn(color) {
 			if workloads[workloadOf(d.Name)] == "" && !isHeldByConflict {
 				s.violate("I13", "Deployment %s belongs to no revision, but still exists: %s", d.Name, s.whyNot())
