@@ -15,6 +15,8 @@ import (
 	"fmt"
 	"slices"
 
+	corev1 "k8s.io/api/core/v1"
+
 	"github.com/countersign/countersign/api/v1alpha2"
 	"github.com/countersign/countersign/internal/revision"
 	"github.com/countersign/countersign/internal/revision/configcopy"
@@ -225,7 +227,14 @@ func (u *State) unrouteDrainingPods() {
 	for _, deployment := range u.in.InColors(v1alpha2.Blue, v1alpha2.Green) {
 		for _, pod := range deployment.OutdatedPods() {
 			mayBeSelected := pod.ContentHash == deployment.RevisionHash || (pod.IsRoutable && u.in.NextSwitchMayOverlap())
-			if pod.Terminating && !pod.Ended && mayBeSelected && deployment.IsManaged() {
+			state := v1alpha2.StateOfContent(u.in.Release.Status.PodContent, deployment.Slot.Workload, pod.ContentHash)
+			switch {
+			case !pod.Terminating || pod.Ended || !mayBeSelected || !deployment.IsManaged():
+			case state == v1alpha2.ContentApproved || state == v1alpha2.ContentRevoked:
+				// Without its labels, the operator could not end this Pod when it loses its approval.
+				const grace = corev1.DefaultTerminationGracePeriodSeconds
+				u.out.Do(effect.TerminatePod{Name: pod.Name, UID: pod.UID, ContentHash: pod.ContentHash, GraceSeconds: grace})
+			default:
 				u.out.Do(effect.UnroutePod{Name: pod.Name, UID: pod.UID})
 			}
 		}

@@ -97,16 +97,17 @@ func (t *State) withholdReservedServices() {
 		if !t.in.MustLeadNowhere(t.active, svc) || !t.in.MayWriteSelector(svc) || t.isTakingBack(svc) {
 			continue
 		}
+		keepsPods := t.active == nil && selectsBlueOrGreen(svc) && svc.Revision != "" // of a deleted Release, until the first promotion
 		wasRouted := t.active.PromotedPorts()[svc.Name] != ""
 		switch {
 		case !wasRouted && !svc.Unrouted && t.in.WhereElseLeads(svc) != "":
 		case svc.Owner == "":
 			if svc.InIndex {
-				t.writeOwnership(effect.TakeOwnership{Seen: svc.Seen(), Unroute: true})
+				t.writeOwnership(effect.TakeOwnership{Seen: svc.Seen(), Unroute: !keepsPods})
 			}
 		case t.hasStartedWorkload(svc):
 			t.routeToStartedWorkload(svc)
-		case !svc.Unrouted:
+		case !svc.Unrouted && !keepsPods:
 			t.unrouteService(svc)
 		}
 	}

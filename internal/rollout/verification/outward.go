@@ -15,18 +15,33 @@ import (
 // The ledger covers the Pods behind the Services that the operator has routed. These checks begin with what people approved instead, so
 // they also notice what the operator has failed to route or to repair. They only report, and so cannot cause an outage.
 
+// findForeignEndpoints reports an object that adds addresses to a Service of the active revision, or is nil. No switch changes that.
+func (v *State) findForeignEndpoints() *effect.Wait {
+	active := v.status.Active
+	svc := world.Find(v.in.Services, func(svc *world.Service) bool {
+		return svc.ForeignEndpoints != "" && (active.Routes(svc.Name) || active.Reserves(svc.Name))
+	})
+	if svc == nil {
+		return nil
+	}
+	return effect.ForeignEndpoints(v.in.Release.Namespace, svc.Name, svc.ForeignEndpoints)
+}
+
 // findServiceThatLeadsElsewhere reports a name of the active revision that leads to anything but its Pods, or is nil.
 func (v *State) findServiceThatLeadsElsewhere() *effect.Wait {
 	active := v.status.Active
 	for i := range v.in.Services {
 		svc := &v.in.Services[i]
+		if active.Routes(svc.Name) && svc.Unrouted && svc.Unsupported != "" {
+			return effect.NewWait(v1alpha2.ReasonServiceUnsupported, "Service %s gets no traffic, because it %s", svc.Name, svc.Unsupported)
+		}
 		elsewhere := v.in.WhereElseLeads(svc)
 		wasPromotedElsewhere := svc.ReservedFor != "" && svc.ReservedFor != v.in.Release.Name // Stage serving warns of that.
 		if !active.Reserves(svc.Name) || elsewhere == "" || wasPromotedElsewhere {
 			continue
 		}
 		isBeingRepaired := active.Routes(svc.Name) || v1alpha2.HasService(active.ServicesToReclaim, svc.Name)
-		if isBeingRepaired && svc.ForeignEndpoints == "" && v.in.DeniedWrite == "" {
+		if isBeingRepaired && v.in.DeniedWrite == "" {
 			continue
 		}
 		v.out.WakeBy(v.in.Now.Add(world.PollInterval)) // no watch reports the endpoints of others

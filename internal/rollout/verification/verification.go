@@ -93,8 +93,9 @@ func Verify(in *world.World, services traffic.State, active serving.State, cand 
 	v.recordAdoptedContent()
 
 	v.verifyEndpoints()
+	v.ForeignTraffic = v.findForeignEndpoints()
 	if services.PatchingSwitch() == nil {
-		v.ForeignTraffic = cmp.Or(v.findServiceThatLeadsElsewhere(), v.findWrongImage())
+		v.ForeignTraffic = cmp.Or(v.ForeignTraffic, v.findServiceThatLeadsElsewhere(), v.findWrongImage())
 	}
 	if slices.ContainsFunc(v.ownServices(), func(svc *world.Service) bool { return svc.Epoch > in.Release.Status.Epoch }) {
 		return v // The status is missing or outdated, for example in the middle of a restore.

@@ -392,8 +392,7 @@ func (w *World) MustLeadNowhere(active *v1alpha2.ActiveStatus, svc *Service) boo
 	cand := w.Release.Status.Candidate
 	isOfCandidate := cand != nil && slices.Contains(cand.ServicesWithoutWorkload, svc.Name)
 	if active == nil {
-		servesDeletedRelease := w.WasPromoted(nil, svc) || (svc.Color != "" && svc.Revision != "")
-		return isOfCandidate && !servesDeletedRelease
+		return isOfCandidate && !w.WasPromoted(nil, svc)
 	}
 	return !active.Routes(svc.Name) && (isOfCandidate || active.Reserves(svc.Name))
 }
