@@ -70,7 +70,8 @@ func (s *sim) followTemplate(d *appsv1.Deployment) *appsv1.ReplicaSet {
 		s.must(s.server.remove("deployment-controller", keyOf(set), nil))
 	}
 	set = &appsv1.ReplicaSet{ObjectMeta: metav1.ObjectMeta{
-		Namespace: namespace, Name: d.Name, Labels: maps.Clone(d.Spec.Template.Labels), OwnerReferences: []metav1.OwnerReference{{UID: d.UID, Controller: ptr(true)}},
+		Namespace: namespace, Name: d.Name, Labels: maps.Clone(d.Spec.Template.Labels),
+		OwnerReferences: []metav1.OwnerReference{{Name: d.Name, UID: d.UID, Controller: ptr(true)}},
 	}}
 	set.Labels[templateHashLabel], set.Spec.Template = s.hashOf(d), *d.Spec.Template.DeepCopy()
 	created, err := s.server.create("deployment-controller", set)

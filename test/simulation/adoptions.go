@@ -8,8 +8,9 @@ import (
 	"slices"
 	"time"
 
-	"github.com/countersign/countersign/api/v1alpha2"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/countersign/countersign/api/v1alpha2"
 )
 
 // varyAdoptions lets a policy refuse unknown authors, usually with an entry in spec.adoptions. That entry can end soon, or be for
@@ -49,7 +50,8 @@ func (s *sim) refuseUnknownAuthors(adoptions []v1alpha2.Adoption) {
 // the template before people have approved it. The judges of the gate check that each mistake stops the promotion.
 func (s *sim) adoptFirst() {
 	p, rel := s.parts.adoptions, s.release()
-	if rel == nil || s.legacyName != releaseName || s.parts.app.on || !p.chance(700) {
+	needsHook := s.parts.chart.on && !s.parts.chart.isOptional // These edits do not go through Helm, so they send no hook.
+	if rel == nil || s.legacyName != releaseName || s.parts.app.on || !p.chance(700) || needsHook {
 		return
 	}
 	s.calm = true

@@ -12,6 +12,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/labels"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/countersign/countersign/api/v1alpha2"
 	"github.com/countersign/countersign/internal/approval/receipt"
@@ -187,6 +188,9 @@ func (s *sim) followAdvice() {
 	}
 	blocksFirstRevision := stalled.Reason == v1alpha2.ReasonSelectorConflict && rel.Status.Active == nil
 	server := slices.IndexFunc(serverApps, func(app string) bool { return strings.Contains(stalled.Message, "Service "+app+" ") })
+	if server >= 0 && strings.Contains(stalled.Message, "kubectl delete service "+serverApps[server]) {
+		s.must(client.IgnoreNotFound(s.server.remove(platform.name, serviceKey(serverApps[server]), nil)))
+	}
 	if server >= 0 && strings.Contains(stalled.Message, "Apply it with a selector") {
 		s.applySelector(dave, serverApps[server])
 	}

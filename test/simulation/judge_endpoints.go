@@ -90,7 +90,8 @@ func (o *oracle) servicesReachApprovedPods() {
 			continue
 		}
 		isListed := slices.Contains(o.listedNames(), name)
-		if !isListed && len(route(svc)) == 0 {
+		isRouted := len(route(svc)) > 0 && svc.Spec.Selector[v1alpha2.ColorLabel] != v1alpha2.ColorNone
+		if !isListed && !isRouted {
 			continue
 		}
 		_, isRestored := o.restoredAt[name]
