@@ -72,7 +72,7 @@ var rights = map[string][]string{
 		"cluster: get,list,watch admissionregistration.k8s.io/validatingadmissionpolicybindings",
 		"cluster: get,list,watch countersign.dev/approvalpolicies",
 		"cluster: get,list,watch countersign.dev/checktemplates",
-		"cluster: get,list,watch,patch,delete discovery.k8s.io/endpointslices",
+		"cluster: delete,get,list,patch,watch discovery.k8s.io/endpointslices",
 		"cluster: get,patch admissionregistration.k8s.io/mutatingwebhookconfigurations [countersign]",
 		"cluster: list,watch apps/daemonsets",
 		"cluster: list,watch apps/statefulsets",
