@@ -13,9 +13,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/countersign/countersign/api/v1alpha2"
-	"github.com/countersign/countersign/internal/client/view"
-	"github.com/countersign/countersign/internal/revision"
 	appsv1 "k8s.io/api/apps/v1"
 	authorizationv1 "k8s.io/api/authorization/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -24,6 +21,10 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
+
+	"github.com/countersign/countersign/api/v1alpha2"
+	"github.com/countersign/countersign/internal/client/view"
+	"github.com/countersign/countersign/internal/revision"
 )
 
 var other = "sha256:" + strings.Repeat("2", 64)
@@ -178,11 +179,11 @@ func TestSlotOfTheVoter(t *testing.T) {
 	if got := s.release(t).Annotations[v1alpha2.VotePrefix+"alice-elsewhere.example.com"]; got != digest {
 		t.Errorf("the slot of the second alice has %q", got)
 	}
-	s.wants(t, nil, "withdraw shop", false, "has no vote on Release shop") // without the webhook, the vote has no receipt
+	s.wants(t, nil, "withdraw shop", true, "You have no vote on Release shop") // without the webhook, the vote has no receipt
 	s.person = bob
 	s.wants(t, nil, "comment shop -m fine", true, "Added the comment")
-	s.wants(t, nil, "withdraw shop", true, "Too late: the revision that you approved already receives traffic", "To roll back")
-	if rel := s.release(t); rel.Annotations[v1alpha2.CommentPrefix+"bob"] != "fine" || rel.Annotations[v1alpha2.VotePrefix+"bob"] != "" {
+	s.wants(t, nil, "withdraw shop", false, "too late, because the revision that you approved already receives traffic", "To roll back")
+	if rel := s.release(t); rel.Annotations[v1alpha2.CommentPrefix+"bob"] != "fine" || rel.Annotations[v1alpha2.VotePrefix+"bob"] == "" {
 		t.Errorf("annotations are %v", rel.Annotations)
 	}
 }
@@ -231,7 +232,6 @@ func TestRequests(t *testing.T) {
 		{"with a reason", "waiting", previous, "rollback shop -m INC-7", v1alpha2.RollbackAnnotation, active + ";INC-7", "Requested a rollback"},
 		{"from a ControllerRevision", "waiting", stored, "rollback shop", v1alpha2.RollbackAnnotation, active, "from v1 to revision 0."},
 		{"to a failed revision", "waiting", func(rel *v1alpha2.Release) { stored(rel); rel.Status.Active.Retired = nil }, "rollback shop", "", "", "Older versions need new approvals"},
-		{"after a rollback", "waiting", undoable, "rollback shop", "", "", ": kubectl countersign reinstate shop -n shop"},
 		{"undo", "waiting", undoable, "reinstate shop", v1alpha2.ReinstateAnnotation, other, "Requested to reinstate"},
 		{"end an observation", "waiting", waitsForObservation, "end-observation shop --yes", v1alpha2.EndObservationAnnotation, active + "/7", "roll back instead"},
 		{"end it without a terminal", "waiting", waitsForObservation, "end-observation shop", "", "", "--yes is required"},

@@ -87,8 +87,8 @@ func crashed(rel *v1alpha2.Release) {
 func TestHabitsAfterARollback(t *testing.T) {
 	s := sitAt(t, "rolled-back", crashed)
 	before := s.release(t).ResourceVersion
+	s.wants(t, nil, "undo shop", true, "changed nothing, because Release shop was already rolled back to v1", "kubectl countersign reinstate shop")
 	for command, want := range map[string]string{
-		"undo shop":                        "changed nothing, because Release shop was already rolled back to v1",
 		"undo shop --to-revision=2":        "only to the previous version",
 		"promote shop --full":              "kubectl countersign approve",
 		"get rollout shop --watch":         "kubectl countersign status",
