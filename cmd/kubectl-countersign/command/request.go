@@ -7,6 +7,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/spf13/cobra"
 
@@ -32,6 +33,10 @@ func (p *plugin) rollbackCommand() *cobra.Command {
 	o := &batchOptions{batch: session.Batch{Verb: session.VerbRollback}}
 	rollBack := func(ctx context.Context, s *session.Session, rel *v1alpha2.Release) error {
 		request, err := session.RollbackOf(rel, o.irreversible, s.Now())
+		if errors.Is(err, session.ErrRolledBack) { // A second person on call, or a script that retries, has what it wants.
+			p.printLine("Note: %s", err)
+			return nil
+		}
 		if err != nil {
 			return err
 		}
@@ -62,6 +67,10 @@ func (p *plugin) reinstateCommand() *cobra.Command {
 }
 
 func (p *plugin) reinstate(ctx context.Context, s *session.Session, rel *v1alpha2.Release) error {
+	if active := rel.Status.Active; active != nil && active.Restored && rel.Status.RolledBack == nil {
+		p.printLine("Release %s has already reinstated %s.", rel.Name, summary.VersionsOf(&rel.Status).Active)
+		return nil
+	}
 	version := summary.VersionsOf(&rel.Status).RolledBack
 	if rel.Status.WhyNotReinstatable(s.Now()) == "" { // otherwise, PrepareReinstatement says why
 		if err := p.confirmMove(ctx, s, rel, view.ToRolledBack, "This moves %s again. Reinstate?"); err != nil {
@@ -77,6 +86,10 @@ func (p *plugin) reinstate(ctx context.Context, s *session.Session, rel *v1alpha
 
 func (p *plugin) endObservationCommand() *cobra.Command {
 	end := func(ctx context.Context, s *session.Session, rel *v1alpha2.Release) error {
+		if active := rel.Status.Active; active != nil && active.EndedEarly {
+			p.printLine("%s has already ended the observation of %s.", active.EndedBy, summary.VersionsOf(&rel.Status).Active)
+			return nil
+		}
 		if !approval.WaitsForObservation(&rel.Status) {
 			return fmt.Errorf("no candidate of Release %s waits for an observation\nSee its state: %s",
 				rel.Name, wording.PluginCommand(rel, "status"))
@@ -142,6 +155,10 @@ func (p *plugin) candidateCommand(verb, short, key string) *cobra.Command {
 		if c == nil {
 			return fmt.Errorf("Release %s has no candidate\nSee its state: %s", rel.Name, wording.PluginCommand(rel, "status"))
 		}
+		if isFulfilled(key, &rel.Status) {
+			p.printLine("Candidate %s needs no further %s.", versions.Candidate, verb)
+			return nil
+		}
 		if key == v1alpha2.RetryAnnotation && c.Halted != nil && c.Halted.Retryable() {
 			const question = "After new checks and the approvals that the policy requires, this moves %s. Retry?"
 			if err := p.confirmMove(ctx, s, rel, view.ToCandidate, question); err != nil {
@@ -157,6 +174,17 @@ func (p *plugin) candidateCommand(verb, short, key string) *cobra.Command {
 		confirmation := fmt.Sprintf("Requested to %s candidate %s.", verb, versions.Candidate)
 		return p.sendRequest(ctx, s, rel, key, c.Name(), confirmation)
 	}))
+}
+
+// isFulfilled reports whether the candidate is already aborted, or is already a retry, if that is what an annotation requests.
+func isFulfilled(key string, status *v1alpha2.ReleaseStatus) bool {
+	if halted := status.Candidate.Halted; halted != nil {
+		return key == v1alpha2.AbortAnnotation && halted.Reason == v1alpha2.ReasonAborted
+	}
+	isRetriedFailure := func(setback v1alpha2.Setback) bool {
+		return setback.Repeated && (setback.Kind == v1alpha2.SetbackCheckFailure || setback.Kind == v1alpha2.SetbackJobFailure)
+	}
+	return key == v1alpha2.RetryAnnotation && slices.ContainsFunc(status.Setbacks, isRetriedFailure)
 }
 
 func (p *plugin) pauseCommand(verb, short string, paused bool) *cobra.Command {

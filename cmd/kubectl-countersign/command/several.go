@@ -167,6 +167,9 @@ func (o *batchOptions) expectDigests() {
 		switch {
 		case isCandidate:
 		case isActive && asksForPromotion: // the user has what they asked for
+			for _, it := range b.Items {
+				it.HasNoEffect = it.HasNoEffect && it.Active != digest
+			}
 		case isActive:
 			b.AddFailure("", fmt.Errorf("%s is already promoted\nTo revert that, roll it back", digest))
 		default:
@@ -238,6 +241,9 @@ func (p *plugin) reportOutcome(b *session.Batch) error {
 			"Fix them, or add --partial to continue with the Releases that are ready")
 	case failed > 0:
 		return errors.New("the plugin changed nothing\nFix the failures in the list, then repeat the command")
+	case !slices.ContainsFunc(b.Items, func(it *session.Item) bool { return !it.HasNoEffect }):
+		return errors.New("the plugin changed nothing, because no candidate awaits a decision\n" +
+			"A change of the manifests creates one. To see what is active: kubectl countersign status")
 	case done == 0:
 		p.printLine("There is nothing to do.")
 	case len(b.Items) == 1 && b.Items[0].Context == "":

@@ -5,6 +5,7 @@ package command
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"strings"
 
@@ -27,10 +28,18 @@ func (p *plugin) withdrawCommand() *cobra.Command {
 	cmd := p.newReleaseCommand("withdraw", "Withdraw your approval or "+
 		"rejection", func(ctx context.Context, s *session.Session, name string) error {
 		rel, slot, err := s.OwnVote(ctx, name)
+		if errors.Is(err, session.ErrNoVote) {
+			p.printLine("You have no vote on Release %s, so there is nothing to withdraw.", name)
+			return nil
+		}
 		if err != nil {
 			return err
 		}
 		voted := rel.Annotations[v1alpha2.VotePrefix+slot]
+		if active := rel.Status.Active; active != nil && active.Digest == voted {
+			return fmt.Errorf("it is too late, because the revision that you approved already receives traffic\nTo roll back: %s",
+				wording.PluginCommand(rel, "rollback"))
+		}
 		if strings.HasPrefix(voted, v1alpha2.RejectPrefix) {
 			if err := p.confirmRemovalOfBlocker(ctx, s, rel); err != nil {
 				return err
@@ -38,11 +47,6 @@ func (p *plugin) withdrawCommand() *cobra.Command {
 		}
 		if err := s.Withdraw(ctx, rel, slot); err != nil {
 			return err
-		}
-		if a := rel.Status.Active; a != nil && a.Digest == voted {
-			p.printLine("Too late: the revision that you approved already receives traffic. Your annotation is removed, "+
-				"but the audit trail keeps the approval.\nTo roll back: %s", wording.PluginCommand(rel, "rollback"))
-			return nil
 		}
 		p.printLine("Your vote on Release %s is withdrawn.", name)
 		p.printLine("See the result: %s", wording.PluginCommand(rel, "explain"))

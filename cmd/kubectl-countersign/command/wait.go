@@ -9,6 +9,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -22,6 +23,8 @@ import (
 	"github.com/countersign/countersign/api/v1alpha2"
 	"github.com/countersign/countersign/internal/client/session"
 	"github.com/countersign/countersign/internal/client/view"
+	"github.com/countersign/countersign/internal/revision/digest"
+	"github.com/countersign/countersign/internal/revision/resolved"
 	"github.com/countersign/countersign/internal/text/wording"
 )
 
@@ -30,17 +33,19 @@ var (
 	errTimeout = errors.New("the time is up")
 	errVetoed  = errors.New("the candidate is vetoed")
 	errStalled = errors.New("the Release is stalled")
+	// errSuperseded shares its exit code with errStalled.
+	errSuperseded = errors.New("a newer change has superseded it")
 )
 
-// ExitCode returns the exit code for the error of a command: 2 for a timeout of wait, 3 for a veto, 4 for a Release that is
-// stalled for another reason, and otherwise 1.
+// ExitCode returns the exit code for the error of a command: 2 for a timeout of wait, 3 for a veto, 4 for a revision that cannot
+// continue for another reason, and otherwise 1.
 func ExitCode(err error) int {
 	switch {
 	case errors.Is(err, errTimeout):
 		return 2
 	case errors.Is(err, errVetoed):
 		return 3
-	case errors.Is(err, errStalled):
+	case errors.Is(err, errStalled), errors.Is(err, errSuperseded):
 		return 4
 	}
 	return 1
@@ -55,25 +60,30 @@ func (p *plugin) waitCommand() *cobra.Command {
 		if state != "tested" && state != "released" && state != "stable" {
 			return fmt.Errorf("unknown state %q: use tested, released or stable", state)
 		}
-		if err := p.waitForState(ctx, releases, state, timeout); err != nil {
+		var revisions []*followedRevision
+		for _, chosen := range releases {
+			revisions = append(revisions, &followedRevision{chosenRelease: chosen})
+		}
+		if err := p.waitForState(ctx, revisions, state, timeout); err != nil {
 			return err
 		}
-		for _, chosen := range releases {
-			p.reportReachedState(ctx, chosen, state)
+		for _, followed := range revisions {
+			p.reportReachedState(ctx, followed, state)
 		}
 		return nil
 	}
 	cmd := p.newSelectionCommand("wait", "Wait until the newest revision is tested, released or stable", run)
 	cmd.Long = cmd.Short + ".\n\n" +
-		"The exit code is 2 after the timeout, 3 after a veto, and 4 if the Release cannot continue for another reason."
+		"It follows the revision that is the newest when the command begins.\n" +
+		"The exit code is 2 after the timeout, 3 after a veto, and 4 if the revision has failed or is superseded."
 	cmd.Flags().StringVar(&state, "for", "released",
 		"State to wait for: tested (it only awaits approval), released (it has the traffic) or stable (its observation has ended)")
 	cmd.Flags().DurationVar(&timeout, "timeout", 0, "Timeout, such as 10m. By default, there is none")
 	return cmd
 }
 
-// waitForState polls Releases until all are in a state, and prints each new reason to wait. A timeout of 0 means no limit.
-func (p *plugin) waitForState(ctx context.Context, releases []chosenRelease, state string, timeout time.Duration) error {
+// waitForState polls Releases until all revisions are in a state, and prints each new reason to wait. A timeout of 0 means no limit.
+func (p *plugin) waitForState(ctx context.Context, revisions []*followedRevision, state string, timeout time.Duration) error {
 	// The requests use ctx, so the timeout interrupts none of them, and the error can say what the Releases wait for.
 	pollCtx := ctx
 	if timeout > 0 {
@@ -87,15 +97,15 @@ func (p *plugin) waitForState(ctx context.Context, releases []chosenRelease, sta
 	err := wait.PollUntilContextCancel(pollCtx, time.Second, true, func(context.Context) (bool, error) {
 		printed := waiting
 		waiting = nil
-		for _, chosen := range releases {
-			reason, err := reasonToWait(ctx, chosen.session, chosen.name, state, configIsSeenAt)
+		for _, followed := range revisions {
+			reason, err := followed.reasonToWait(ctx, state, configIsSeenAt)
 			if err != nil {
-				return false, chosen.explain(err)
+				return false, followed.explain(err)
 			}
 			if reason == "" {
 				continue
 			}
-			sentence := fmt.Sprintf("Release %s waits for %s", chosen.label(), reason)
+			sentence := fmt.Sprintf("Release %s waits for %s", followed.label(), reason)
 			waiting = append(waiting, sentence)
 			if !slices.Contains(printed, sentence) {
 				p.printLine("%s", sentence)
@@ -109,9 +119,9 @@ func (p *plugin) waitForState(ctx context.Context, releases []chosenRelease, sta
 	return err
 }
 
-// reportReachedState prints the warnings of a Release, and the state that it has reached.
-func (p *plugin) reportReachedState(ctx context.Context, chosen chosenRelease, state string) {
-	if rel, err := chosen.session.Release(ctx, chosen.name); err == nil {
+// reportReachedState prints the warnings of a Release, and the state that its revision has reached.
+func (p *plugin) reportReachedState(ctx context.Context, followed *followedRevision, state string) {
+	if rel, err := followed.session.Release(ctx, followed.name); err == nil {
 		for _, warning := range rel.Status.Warnings {
 			p.printLine("Warning: %s", wording.OneLine(warning))
 		}
@@ -119,7 +129,7 @@ func (p *plugin) reportReachedState(ctx context.Context, chosen chosenRelease, s
 			state = "ready for approval. It is not tested, because it starts after the approval"
 		}
 	}
-	p.printLine("The newest revision of Release %s is %s.", chosen.label(), state)
+	p.printLine("Revision %s of Release %s is %s.", followed.describe(), followed.label(), state)
 }
 
 // configDelay is how long wait lets the operator notice a changed ConfigMap or Secret. These have no generation, and a pipeline may
@@ -130,32 +140,113 @@ func usesConfig(st *v1alpha2.ReleaseStatus) bool {
 	return (st.Active != nil && len(st.Active.Config) > 0) || (st.Candidate != nil && len(st.Candidate.Config) > 0)
 }
 
-// reasonToWait says what a Release waits for. The result is empty if the Release is in the state, or in a later state.
-// It fails if people have to fix something.
-func reasonToWait(ctx context.Context, s *session.Session, name, state string, configIsSeenAt time.Time) (string, error) {
-	rel, err := s.Release(ctx, name)
+// followedRevision is the revision that was the newest of a Release when wait began.
+type followedRevision struct {
+	chosenRelease
+	// content identifies the spec and the templates at that time. The status can be late, and must not stand for a later apply.
+	content string
+	// hash, number and version are set once the status has the revision.
+	hash    string
+	number  int64
+	version string
+}
+
+// describe returns, for example, "5 (v2)".
+func (f *followedRevision) describe() string {
+	if f.version == "" {
+		return strconv.FormatInt(f.number, 10)
+	}
+	return fmt.Sprintf("%d (%s)", f.number, f.version)
+}
+
+// readContent identifies what users have written into a Release and its sources. generations is the sum of the sources' generations.
+func readContent(ctx context.Context, s *session.Session, rel *v1alpha2.Release) (content string, generations int64, err error) {
+	content, _ = digest.SpecHash(rel.Spec) // the status says why something has no hash
+	for _, ref := range rel.References() {
+		var source client.Object = &appsv1.Deployment{}
+		if ref.Kind == v1alpha2.CronJobKind {
+			source = &batchv1.CronJob{}
+		}
+		if err := s.Client.Get(ctx, s.Key(ref.Source), source); client.IgnoreNotFound(err) != nil { // the status names a missing one
+			return "", 0, s.Explain(err, "get", ref.Resource())
+		}
+		hash, _ := digest.SourceHash(resolved.ContentOf(source))
+		content += " " + hash
+		generations += source.GetGeneration()
+	}
+	return content, generations, nil
+}
+
+// reasonToWait says what the revision waits for. The result is empty if it is in the state, or in a later state. It fails if the revision
+// will not get there without people.
+func (f *followedRevision) reasonToWait(ctx context.Context, state string, configIsSeenAt time.Time) (string, error) {
+	rel, err := f.session.Release(ctx, f.name)
 	if err != nil {
 		return "", err
 	}
+	content, generations, err := readContent(ctx, f.session, rel)
+	if err != nil {
+		return "", err
+	}
+	f.content = cmp.Or(f.content, content)
+
 	st := &rel.Status
-
-	// The status has the sum of the generations of the referenced Deployments and CronJobs.
-	var generations int64
-	for _, ref := range rel.References() {
-		var o client.Object = &appsv1.Deployment{}
-		if ref.Kind == v1alpha2.CronJobKind {
-			o = &batchv1.CronJob{}
-		}
-		if err := s.Client.Get(ctx, s.Key(ref.Source), o); client.IgnoreNotFound(err) != nil { // the status names a missing one
-			return "", s.Explain(err, "get", ref.Resource())
-		}
-		generations += o.GetGeneration()
-	}
 	isOutdated := st.ObservedGeneration != rel.Generation || st.WorkloadObservedGeneration != generations
-	if isOutdated || (usesConfig(st) && time.Now().Before(configIsSeenAt)) {
+	switch {
+	case f.hash == "" && content != f.content:
+		return "", fmt.Errorf("the change that this command waited for will not be released, because %w", errSuperseded)
+	case isOutdated || (usesConfig(st) && time.Now().Before(configIsSeenAt)):
 		return "the operator to see the newest change", nil
+	case st.Switch.IsPatchingServices() && !meta.IsStatusConditionTrue(st.Conditions, v1alpha2.ConditionStalled):
+		// The operator selects no candidate meanwhile.
+		return wording.OneLine(cmp.Or(st.WaitingFor, "the switch")), nil
+	case f.followNewest(st, content):
+		return reasonOfNewest(rel, state)
+	}
+	return f.reasonOfEarlier(rel, state)
+}
+
+// followNewest reports whether the revision is still the newest, and notes its present name. A retry gives it another number. A hook or a
+// ConfigMap that arrives late in the same apply gives it another hash.
+func (f *followedRevision) followNewest(st *v1alpha2.ReleaseStatus, content string) bool {
+	var newest v1alpha2.RevisionStatus
+	switch candidate := st.Candidate; {
+	case candidate != nil:
+		newest = v1alpha2.RevisionStatus{RevisionHash: candidate.RevisionHash, RevisionNumber: candidate.RevisionNumber, Version: candidate.Version}
+	case meta.IsStatusConditionTrue(st.Conditions, v1alpha2.ConditionReleased):
+		newest = st.Active.RevisionStatus
+	default: // The newest change is no revision yet, for example because its spec is invalid.
+		return content == f.content
 	}
 
+	isSameApply := newest.RevisionNumber == f.number && content == f.content
+	if f.hash != "" && newest.RevisionHash != f.hash && !isSameApply {
+		return false
+	}
+	f.hash, f.number, f.version = newest.RevisionHash, newest.RevisionNumber, newest.Version
+	return true
+}
+
+// reasonOfEarlier is reasonToWait after a newer change. The conditions are about that change, so only the revision's own entry counts.
+func (f *followedRevision) reasonOfEarlier(rel *v1alpha2.Release, state string) (string, error) {
+	details := "\nDetails: " + wording.PluginCommand(rel, "status")
+	active := rel.Status.Active
+	switch {
+	case rel.Status.RolledBack != nil && rel.Status.RolledBack.RevisionHash == f.hash:
+		return "", fmt.Errorf("revision %s was rolled back, and %w%s", f.describe(), errSuperseded, details)
+	case active == nil || active.RevisionHash != f.hash:
+		return "", fmt.Errorf("revision %s is not %s, because %w%s", f.describe(), state, errSuperseded, details)
+	case active.Failed != "":
+		return "", fmt.Errorf("revision %s has failed, and %w%s", f.describe(), errSuperseded, details)
+	case state == "stable" && active.CompletionTime == nil:
+		return "the end of the observation of revision " + f.describe(), nil
+	}
+	return "", nil
+}
+
+// reasonOfNewest is reasonToWait for the newest revision.
+func reasonOfNewest(rel *v1alpha2.Release, state string) (string, error) {
+	st := &rel.Status
 	if st.Previous != nil && rel.HasPendingRollback() {
 		return "the operator to finish the requested rollback", nil
 	}

@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 	"sync"
 
@@ -53,6 +54,8 @@ type Item struct {
 	view.Member
 	// Approvers have approved the active revision.
 	Approvers []string
+	// HasNoEffect is true if the item is skipped, although the Release is not as the person wants it.
+	HasNoEffect bool
 	// Err says why the state is failed.
 	Err error
 	// Release has only what the write needs, because authors decide how large a Release is.
@@ -144,7 +147,7 @@ func (b *Batch) prepareItem(ctx context.Context, it *Item) error {
 		Status:     v1alpha2.ReleaseStatus{Votes: status.Votes, Writes: status.Writes},
 	}
 	if status.Candidate == nil {
-		return b.skipWithoutCandidate(it, rel)
+		return b.skipWithoutCandidate(ctx, it, rel)
 	}
 	it.Digest = status.Candidate.Digest
 
@@ -163,16 +166,28 @@ func (b *Batch) prepareItem(ctx context.Context, it *Item) error {
 }
 
 // skipWithoutCandidate skips a Release that has no candidate. It rejects a vote if the latest spec can still become one.
-func (b *Batch) skipWithoutCandidate(it *Item, rel *v1alpha2.Release) error {
-	switch {
-	case b.Verb != VerbWithdraw && rel.Status.ObservedGeneration < rel.Generation:
+func (b *Batch) skipWithoutCandidate(ctx context.Context, it *Item, rel *v1alpha2.Release) error {
+	if b.Verb != VerbWithdraw && rel.Status.ObservedGeneration < rel.Generation {
 		return fmt.Errorf("the operator has not processed the latest spec yet\nWait for it: %s",
 			wording.PluginCommand(rel, "status", "--watch"))
-	case b.Verb == VerbReject && rel.Status.RollbackTarget() != "":
+	}
+	person, err := it.session.WhoAmI(ctx)
+	if err != nil {
+		return err
+	}
+
+	hasApproved := slices.Contains(it.Approvers, person.User)
+	wantsToStop := b.Verb == VerbReject || (b.Verb == VerbWithdraw && hasApproved)
+	switch {
+	case wantsToStop && rel.Status.RollbackTarget() != "":
 		it.markSkipped("Its newest revision is already promoted. To roll it back: " + wording.PluginCommand(rel, "rollback"))
+	case b.Verb == VerbApprove && hasApproved:
+		it.markSkipped("Its newest revision is already promoted, with your approval")
 	default:
 		it.markSkipped("It has no candidate that awaits approval")
 	}
+	isFulfilled := (b.Verb == VerbApprove && hasApproved) || (b.Verb == VerbWithdraw && !hasApproved)
+	it.HasNoEffect = !isFulfilled
 	return nil
 }
 
@@ -326,6 +341,7 @@ func (b *Batch) Expect(it *Item, seen view.Member) {
 	switch {
 	case isPromoted && verbPromotes:
 		it.markSkipped("The candidate that you saw is already promoted")
+		it.HasNoEffect = false
 	case isPromoted:
 		it.Fail(errors.New("the candidate was promoted while you were reading\nTo revert that, roll it back"))
 	case it.State == view.StateFailed && (it.Digest == "" || it.Digest == seen.Digest):

@@ -158,6 +158,9 @@ func SlotOf(rel *v1alpha2.Release, user string, kind receipt.Kind) string {
 	})
 }
 
+// ErrNoVote is the error of OwnVote for a user without a vote.
+var ErrNoVote = errors.New("has no vote")
+
 // OwnVote returns the slot that contains the user's vote.
 func (s *Session) OwnVote(ctx context.Context, name string) (*v1alpha2.Release, string, error) {
 	rel, err := s.Release(ctx, name)
@@ -171,8 +174,8 @@ func (s *Session) OwnVote(ctx context.Context, name string) (*v1alpha2.Release, 
 	slot, owns := receipt.Vote.SlotOf(rel, person.User)
 	_, hasVote := rel.Annotations[v1alpha2.VotePrefix+slot]
 	if !owns || !hasVote {
-		return nil, "", fmt.Errorf("%s has no vote on Release %s\nSee all votes: %s",
-			person.User, name, wording.PluginCommand(rel, "explain"))
+		return nil, "", fmt.Errorf("%s %w on Release %s\nSee all votes: %s",
+			person.User, ErrNoVote, name, wording.PluginCommand(rel, "explain"))
 	}
 	return rel, slot, nil
 }
