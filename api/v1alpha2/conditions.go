@@ -17,7 +17,7 @@ const (
 	// ConditionReleased: True when the newest revision in the spec is the active one.
 	ConditionReleased = "Released"
 	// ConditionAvailable: True when the active revision has ready endpoints. Before the first promotion, it is True
-	// while the adopted Pods serve. It is Unknown while a postPromotion check is inconclusive.
+	// while the adopted Pods serve. It stays True during a switch, and is Unknown while a postPromotion check is inconclusive.
 	ConditionAvailable = "Available"
 	// ConditionApproved: True when approvals or break-glass allow the promotion of the candidate.
 	ConditionApproved = "Approved"
@@ -301,9 +301,9 @@ const (
 	// Next: inspect the candidate's Pods. Apply a fixed template, or retry the candidate if the cause was external.
 	// Run: kubectl countersign retry RELEASE -n NAMESPACE
 	ReasonProgressDeadlineExceeded = "ProgressDeadlineExceeded"
-	// ReasonCheckFailed: a check failed.
+	// ReasonCheckFailed: a check failed. If only a Prometheus or API check fails, Available is Unknown, because its errors may have ended.
 	//
-	// On: Available=False, Ready=False, Released=False, Stalled=True.
+	// On: Available=False, Available=Unknown, Ready=False, Released=False, Stalled=True.
 	// Next: read the check result. Apply a fixed template, or retry the candidate if the cause was external.
 	// Run: kubectl get release RELEASE -n NAMESPACE -o jsonpath='{range .status.checks[*]}{.stage} {.name}: {.state}: {.message}{"\n"}{end}'
 	ReasonCheckFailed = "CheckFailed"

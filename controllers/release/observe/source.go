@@ -209,6 +209,7 @@ func sourceOf(object client.Object, rel *v1alpha2.Release, hash string) world.So
 		Generation:   object.GetGeneration(),
 		CreationTime: object.GetCreationTimestamp().Time,
 		Labeled:      object.GetLabels()[v1alpha2.TemplateOfLabel] == rel.Name,
+		IsOfFlux:     application.IsOfFlux(object),
 		Metadata:     propagation.From(object),
 	}
 	switch object := object.(type) {

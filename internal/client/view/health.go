@@ -46,7 +46,7 @@ func (w *World) health() Health {
 		return NotReleased
 	case isUnavailable(status):
 		return Unavailable
-	case active.FailureTime != nil || active.Failed != "" || w.activeLacksPods():
+	case active.FailureTime != nil || active.Failed != "" || w.activeLacksPods() || seesEarlierErrors(status):
 		return Degraded
 	case available:
 		return Healthy

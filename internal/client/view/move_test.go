@@ -117,6 +117,10 @@ func TestHealthIsSeparateFromProgress(t *testing.T) {
 		"an outage":       {func(w *World) { w.status().Conditions[0].Status = metav1.ConditionFalse }, Unavailable, Outage},
 		"a failing check": {func(w *World) { w.status().Active.FailureTime = &metav1.Time{} }, Degraded, Unhealthy},
 		"a missing Pod":   {func(w *World) { w.PodCounts[slotOf("shop", v1alpha2.Green)] = PodCount{Ready: 3, Replicas: 4} }, Degraded, Unhealthy},
+		"a query that sees earlier errors": {func(w *World) {
+			w.status().Conditions[0].Status = metav1.ConditionUnknown
+			w.status().Conditions[0].Reason = v1alpha2.ReasonCheckFailed
+		}, Degraded, Unhealthy},
 		"a crashing worker": {func(w *World) {
 			w.status().InPlaceWorkloads = []v1alpha2.InPlaceStatus{{Replicas: 1, Message: "it crashes"}}
 		}, Degraded, Unhealthy},

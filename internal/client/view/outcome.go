@@ -119,6 +119,8 @@ func (w *World) describeTraffic(versions summary.Versions) (outcome Outcome, fou
 		return Outcome{}, false
 	case isUnavailable(status):
 		return Outcome{Headline: "Outage: " + versions.Active + " is not available", Detail: reason, Level: bad}, true
+	case seesEarlierErrors(status):
+		return Outcome{Headline: w.usersGet(versions.Active) + ", but a check has seen errors", Detail: reason, Level: bad}, true
 	case active.FailureTime != nil:
 		return Outcome{Headline: w.usersGet(versions.Active) + ", and it is failing", Detail: reason, Level: bad}, true
 	case isProblem && status.Candidate == nil:
@@ -130,6 +132,12 @@ func (w *World) describeTraffic(versions summary.Versions) (outcome Outcome, fou
 func isUnavailable(status *v1alpha2.ReleaseStatus) bool {
 	available := meta.FindStatusCondition(status.Conditions, v1alpha2.ConditionAvailable)
 	return available != nil && available.Status == metav1.ConditionFalse && available.Reason != v1alpha2.ReasonScaledToZero
+}
+
+// seesEarlierErrors reports whether only a query fails, whose range can outlast the errors.
+func seesEarlierErrors(status *v1alpha2.ReleaseStatus) bool {
+	available := meta.FindStatusCondition(status.Conditions, v1alpha2.ConditionAvailable)
+	return available != nil && available.Status == metav1.ConditionUnknown && available.Reason == v1alpha2.ReasonCheckFailed
 }
 
 func (w *World) describeRollback(versions summary.Versions) Outcome {

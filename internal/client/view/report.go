@@ -560,7 +560,7 @@ func mainReason(rel *v1alpha2.Release) (message string, isProblem bool) {
 	ready := find(v1alpha2.ConditionReady)
 	approved := find(v1alpha2.ConditionApproved)
 
-	isOutage := status.Active != nil && isUnavailable(status)
+	isOutage := status.Active != nil && (isUnavailable(status) || seesEarlierErrors(status))
 	// A stopped candidate stalls the Release until the next apply, but it does not explain an outage.
 	isAboutCandidate := stalled.Reason == v1alpha2.ReasonRejected || (status.Candidate != nil && status.Candidate.Halted != nil &&
 		stalled.Reason == status.Candidate.Halted.Reason)

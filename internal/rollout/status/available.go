@@ -7,6 +7,9 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"time"
+
+	"k8s.io/apimachinery/pkg/api/meta"
 
 	"github.com/countersign/countersign/api/v1alpha2"
 	"github.com/countersign/countersign/internal/rollout/effect"
@@ -33,8 +36,8 @@ func (r *report) availableCondition() condition {
 	if r.isUnavailable() {
 		return r.outageCondition()
 	}
-	if why := r.serving.Checks.DescribeFailure(active.Digest); why != "" {
-		return conditionFalse(v1alpha2.ReasonCheckFailed, why)
+	if failure, hasFailed := r.failedCheckCondition(); hasFailed {
+		return failure
 	}
 	if doubt := cmp.Or(r.foreignTraffic(), r.serving.UnreachableCheck); doubt != nil {
 		return conditionUnknown(doubt.Reason, doubt.String())
@@ -48,6 +51,25 @@ func (r *report) availableCondition() condition {
 	}
 	serves := fmt.Sprintf("Revision %s%s %s", wording.ShortDigest(active.Digest), r.in.InColorPhrase(active.Color), r.in.ServesPhrase())
 	return conditionTrue(v1alpha2.ReasonServing, text.Sentences(serves, r.drainingNote()))
+}
+
+// failedCheckCondition reports an outage only for a check that tests the present. A query covers a range of time, so it keeps failing for
+// minutes after the last error.
+func (r *report) failedCheckCondition() (c condition, hasFailed bool) {
+	active := r.status.Active
+	for _, check := range active.PostPromotion {
+		result := r.serving.Checks.Find(active.Digest, check.Name)
+		if result == nil || result.State != v1alpha2.CheckFailed {
+			continue
+		}
+		failure := fmt.Sprintf("Check %s failed: %s", result.Name, result.Message)
+		if check.Prometheus == nil && check.API == nil {
+			return conditionFalse(v1alpha2.ReasonCheckFailed, failure), true
+		}
+		c = conditionUnknown(v1alpha2.ReasonCheckFailed, text.Sentences(failure, "It also counts earlier errors, so these may have ended"))
+		hasFailed = true
+	}
+	return c, hasFailed
 }
 
 // availableConditionOfRestore says whether the revision from a backup serves traffic.
@@ -105,7 +127,7 @@ func (r *report) whyServiceIsUnavailable() string {
 	for _, deployment := range r.essentialDeployments() {
 		unserved := world.Find(r.in.Services, func(svc *world.Service) bool {
 			isRoutedToIt := r.in.MayWriteSelector(svc) && active.SlotBehind(svc.Name) == deployment.Slot
-			return isRoutedToIt && !hasReadyEndpoint(svc, deployment.Slot.Color)
+			return isRoutedToIt && !hasReadyEndpoint(svc, deployment.Slot.Color) && !r.isFollowingSwitch(svc)
 		})
 		if unserved != nil {
 			return fmt.Sprintf("Service %s has no ready endpoint in %s", unserved.Name, deployment.Slot)
@@ -124,6 +146,26 @@ func (r *report) whyServiceIsUnavailable() string {
 			"Change the template of the Release, and get that approved", ref.Name)
 	}
 	return ""
+}
+
+// firstEndpointsWithin is how long Kubernetes may take to add the ready Pods to a Service that a switch routes for the first time.
+const firstEndpointsWithin = 10 * time.Second
+
+// isFollowingSwitch reports whether a Service lacks active endpoints only because a switch is on its way. Selectors, endpoints and the
+// status change one after another, and the Pods of either revision respond meanwhile.
+func (r *report) isFollowingSwitch(svc *world.Service) bool {
+	sw := r.traffic.SwitchInFlight()
+	if sw == nil {
+		return false
+	}
+	endpoints := svc.Endpoints
+	responds := endpoints.Blue+endpoints.Green+endpoints.Other > endpoints.Terminating
+	deadline := sw.StartTime.Add(firstEndpointsWithin)
+	isNew := !responds && sw.Reason.Promotes() && !r.in.HasPassed(deadline)
+	if isNew {
+		r.out.WakeBy(deadline)
+	}
+	return (responds || isNew) && meta.IsStatusConditionTrue(r.in.Release.Status.Conditions, v1alpha2.ConditionAvailable)
 }
 
 func hasReadyEndpoint(svc *world.Service, color v1alpha2.Color) bool {

@@ -101,6 +101,9 @@ func (r *report) describeRollout(source world.Source, stalledSince int64) (state
 	state = mirror.Complete
 	outcome := "waits"
 	switch {
+	case phase == v1alpha2.PhaseObserving && r.awaitsStartAfterObservation(source):
+		state = mirror.InProgress
+		outcome = "starts after the observation of that version"
 	case phase != v1alpha2.PhasePreparing && phase != v1alpha2.PhaseTesting:
 	case stalledSince != 0 && r.hasMissedDeadline(time.Unix(stalledSince, 0)):
 		state = mirror.Failed
@@ -110,6 +113,13 @@ func (r *report) describeRollout(source world.Source, stalledSince int64) (state
 		outcome = "is starting"
 	}
 	return state, r.describeTemplate(outcome)
+}
+
+// awaitsStartAfterObservation reports whether a rollout stays in progress until an observation has ended. It does not if people have to
+// act first. Flux reads the same fields as kubectl, and would undo the upgrade at its timeout, which is shorter than an observation.
+// Helm itself skips paused Deployments.
+func (r *report) awaitsStartAfterObservation(source world.Source) bool {
+	return !r.in.StartsAfterApproval() && !r.in.Spec.Written.Paused && !source.IsOfFlux
 }
 
 // In phasesThatDelayCandidates, a new template waits for something else than its own start.

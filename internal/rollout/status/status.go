@@ -223,8 +223,16 @@ func (r *report) phaseOfCandidate(cand *v1alpha2.CandidateStatus) v1alpha2.Phase
 		return v1alpha2.PhasePreparing
 	case cand.TestTime == nil || r.candidate.Output().FirstWait(effect.Alarm) != nil || r.candidate.IsReinstating():
 		return v1alpha2.PhaseTesting
+	case r.awaitsPreviews(cand):
+		return v1alpha2.PhaseTesting
 	}
 	return v1alpha2.PhaseAwaitingApproval
+}
+
+// awaitsPreviews reports whether a candidate has passed its checks, but a pipeline that calls its preview could reach another revision.
+func (r *report) awaitsPreviews(cand *v1alpha2.CandidateStatus) bool {
+	hasPassed := cand.TestTime != nil && r.firstBlocker() == nil
+	return hasPassed && !r.in.PreviewsComplete(r.in.PreviewedServices(), cand.Color, r.candidate.DesiredReplicas)
 }
 
 // hasItsPods reports whether the candidate's color has all its Pods, and no Pod of an earlier revision.

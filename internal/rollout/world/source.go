@@ -35,6 +35,8 @@ type Source struct {
 	Gone bool
 	// Labeled is true when it has v1alpha2.TemplateOfLabel with the name of the Release.
 	Labeled, Paused bool
+	// IsOfFlux is true if a Kustomization or a HelmRelease applies it.
+	IsOfFlux bool
 	// StatusIsCurrent is true when Kubernetes has seen its newest spec.
 	StatusIsCurrent bool
 	// RollingOut is true while it has Pods of another template.

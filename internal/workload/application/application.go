@@ -41,6 +41,11 @@ func Of(object metav1.Object) string {
 	return strings.Clone(name[:min(len(name), maxName)])
 }
 
+// IsOfFlux reports whether a Kustomization or a HelmRelease applies an object.
+func IsOfFlux(object metav1.Object) bool {
+	return object.GetLabels()[FluxLabel] != "" || object.GetLabels()["helm.toolkit.fluxcd.io/name"] != ""
+}
+
 // IsOfPlatform reports whether an object belongs to no application: a ServiceAccount token, or an unmarked object that has a controller.
 func IsOfPlatform(object metav1.Object) bool {
 	isToken := object.GetAnnotations()[corev1.ServiceAccountNameKey] != ""
