@@ -758,6 +758,8 @@ type CandidateStatus struct {
 	ServicesWithoutWorkload []string `json:"servicesWithoutWorkload,omitempty" status:"internal"`
 	// takenServices maps each listed Service that another Release would get back with a rollback to that Release.
 	TakenServices map[string]string `json:"takenServices,omitempty" status:"internal"`
+	// strandedServices maps each Service that the promotion leaves without Pods to the Deployment that its team has kept for it.
+	StrandedServices map[string]string `json:"strandedServices,omitempty" status:"internal"`
 	// unsigned lists each object whose content in the candidate has no signed author. An entry stays as long as the
 	// candidate has that content, even if the object is deleted or recreated.
 	Unsigned []UnsignedContent `json:"unsigned,omitempty" status:"internal"`

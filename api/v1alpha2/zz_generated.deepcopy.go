@@ -9,7 +9,7 @@ package v1alpha2
 
 import (
 	corev1 "k8s.io/api/core/v1"
-	v1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/util/intstr"
 )
@@ -701,6 +701,13 @@ func (in *CandidateStatus) DeepCopyInto(out *CandidateStatus) {
 	}
 	if in.TakenServices != nil {
 		in, out := &in.TakenServices, &out.TakenServices
+		*out = make(map[string]string, len(*in))
+		for key, val := range *in {
+			(*out)[key] = val
+		}
+	}
+	if in.StrandedServices != nil {
+		in, out := &in.StrandedServices, &out.StrandedServices
 		*out = make(map[string]string, len(*in))
 		for key, val := range *in {
 			(*out)[key] = val

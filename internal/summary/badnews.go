@@ -29,6 +29,10 @@ func BadNews(status *v1alpha2.ReleaseStatus) []string {
 	for _, service := range slices.Sorted(maps.Keys(taken)) {
 		news = append(news, "Takes Service "+service+" from Release "+taken[service]+", whose rollback then no longer restores it")
 	}
+	stranded := status.Candidate.StrandedServices
+	for _, service := range slices.Sorted(maps.Keys(stranded)) {
+		news = append(news, "Causes an outage of Service "+service+", because Deployment "+stranded[service]+" cannot start without the Release")
+	}
 	return slices.Compact(news)
 }
 

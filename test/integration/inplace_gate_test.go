@@ -106,6 +106,7 @@ func (s apiShop) awaitEndpoints(t *testing.T, service string, want ...string) {
 				got = append(got, contents[endpoint.TargetRef.Name])
 			}
 		}
+		slices.Sort(got)
 		if !slices.Equal(got, want) {
 			return fmt.Errorf("it has %q", got)
 		}

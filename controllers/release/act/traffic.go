@@ -186,7 +186,7 @@ func (a *Actor) takeOwnership(ctx context.Context, rel *v1alpha2.Release, c effe
 	return a.patchService(ctx, rel.Namespace, c.Seen, to)
 }
 
-// takeBackService undoes whatever keeps the operator from routing a Service, and makes it select nothing. It tests no resourceVersion,
+// takeBackService undoes whatever keeps the operator from routing a Service, and replaces its selector. It tests no resourceVersion,
 // which frequent writes of the present user would keep outdated.
 //
 //guard:i1
@@ -200,7 +200,7 @@ func (a *Actor) takeBackService(ctx context.Context, rel *v1alpha2.Release, t ef
 	}
 
 	change := ownershipChange(rel.Name, t.Epoch, t.Seen)
-	change.selector = v1alpha2.Slot{}.Labels(rel.Name)
+	change.selector = selectorOfSlot(rel.Name, t.Slot, t.Revision)
 	change.ports = t.Ports
 	for key := range svc.Labels {
 		if strings.HasPrefix(key, "service.kubernetes.io/") {
@@ -218,6 +218,15 @@ func (a *Actor) takeBackService(ctx context.Context, rel *v1alpha2.Release, t ef
 		convertToClusterIP(spec, svc, t.Ports)
 	}
 	return a.writeService(ctx, svc, patch, true)
+}
+
+// selectorOfSlot returns the operator's keys for a slot. Only a color is tied to a revision, because in-place Pods change after the switch.
+func selectorOfSlot(release string, slot v1alpha2.Slot, revision string) map[string]string {
+	selector := slot.Labels(release)
+	if slot.Color != "" {
+		selector[v1alpha2.RevisionLabel] = revision
+	}
+	return selector
 }
 
 // convertToClusterIP completes the patch for the spec of an ExternalName. The API server stores fields for that type that it rejects
@@ -286,10 +295,7 @@ func (a *Actor) shiftTraffic(ctx context.Context, rel *v1alpha2.Release, s effec
 		to := ownershipChange(rel.Name, s.Epoch, svc)
 		to.ports = s.Ports[svc.Service]
 		to.urgent = s.Urgent
-		to.selector = s.Slots[svc.Service].Labels(rel.Name)
-		if s.Slots[svc.Service].Color != "" {
-			to.selector[v1alpha2.RevisionLabel] = s.Revision
-		}
+		to.selector = selectorOfSlot(rel.Name, s.Slots[svc.Service], s.Revision)
 		if s.Overlap && svc.Selector[v1alpha2.ColorLabel] == string(s.To.Other()) {
 			to.selector = world.SelectorOfBoth(rel.Name, s.Slots[svc.Service].Workload)
 		}

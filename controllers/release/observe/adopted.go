@@ -156,7 +156,7 @@ func (o *Observer) findUnmanagedWorkloadsBehindServices(ctx context.Context, w *
 			if svc.UnmanagedWorkload == "" && err == nil {
 				svc.UnmanagedWorkload, err = o.findUnmanagedWorkloadOfRelease(ctx, w, svc, joined)
 			}
-		case w.HasLostItsBackend(active, svc) && len(svc.Manifest.Selector) > 0:
+		case w.LosesItsBackend(active, svc), w.HasLostItsBackend(active, svc) && len(svc.Manifest.Selector) > 0:
 			asWritten := &world.Service{Name: svc.Name, Selector: svc.Manifest.Selector}
 			svc.UnmanagedWorkload, err = o.findUnmanagedWorkload(ctx, w, asWritten, corev1.PodSpec{}, outsideRelease)
 		case w.WorkloadBesideAdopted == "" && awaitsAdoption(w, svc):

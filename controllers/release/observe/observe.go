@@ -123,6 +123,7 @@ func (o *Observer) Read(ctx context.Context, rel *v1alpha2.Release, results []ch
 		// 6. The rest. These reads use the results above, but not those of each other. So they can run in any order.
 		o.readAttestations,
 		o.readFormerSources,
+		o.readFormerWorkloads,
 		o.findSharedBudgets,
 		o.readBackupIfRestored,
 	}

@@ -195,7 +195,8 @@ func (o *Observer) findPrunedServices(ctx context.Context, w *world.World) {
 	active := w.Release.Status.Active
 	for i := range w.Services {
 		svc := &w.Services[i]
-		if !w.MayPrune(active, svc) || len(svc.Marks.Added) == 0 {
+		isLeaving := w.MayPrune(active, svc) || w.HasPodsOfTeam(active, svc) || w.FormerWorkloadBehind(svc) != nil
+		if !isLeaving || len(svc.Marks.Added) == 0 {
 			continue
 		}
 		svc.Presence = pruning.MayRemain

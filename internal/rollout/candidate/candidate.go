@@ -148,6 +148,7 @@ func Advance(in *world.World, faults []*effect.Wait, services traffic.State, act
 	c.excuseAdoptedWorkloads()
 	c.stopIfVetoed()
 	c.noteReservations()
+	c.noteStrandedServices()
 
 	// 4. Deploy it. This comes last, because each call above can replace, halt or stop the candidate.
 	c.returnPreviewsIfUnserved()

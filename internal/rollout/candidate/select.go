@@ -16,6 +16,7 @@ import (
 	"github.com/countersign/countersign/internal/rollout/effect"
 	"github.com/countersign/countersign/internal/rollout/internal/text"
 	"github.com/countersign/countersign/internal/rollout/world"
+	"github.com/countersign/countersign/internal/workload/pruning"
 )
 
 // selectCandidate makes the newest revision of the spec the candidate. Once the Deployment of the candidate exists, it
@@ -153,6 +154,27 @@ func (c *State) noteReservations() {
 		if svc != nil && svc.ReturnedBy != "" && svc.ReturnedBy != c.in.Release.Name {
 			c.Status.TakenServices = labels.Merge(c.Status.TakenServices, labels.Set{svc.Name: svc.ReturnedBy})
 		}
+	}
+}
+
+// noteStrandedServices tells the approvers of each Service that the team keeps, although nothing will serve it after the promotion.
+func (c *State) noteStrandedServices() {
+	if !c.matchesSpec() || c.Status.Digest == "" {
+		return
+	}
+	c.Status.StrandedServices = nil
+	active := c.serving.Active
+	for i := range c.in.Services {
+		svc := &c.in.Services[i]
+		former := c.in.FormerWorkloadBehind(svc)
+		isKept := former != nil && svc.Presence != pruning.Gone
+		if !isKept || !c.in.LosesItsBackend(active, svc) || c.in.HasPodsOfTeam(active, svc) {
+			continue
+		}
+		c.Status.StrandedServices = labels.Merge(c.Status.StrandedServices, labels.Set{svc.Name: former.Source})
+		c.out.Warn("Service %s gets no Pods after the promotion. Deployment %s cannot start, because %s",
+			svc.Name, former.Source, former.WhyStopped).
+			Advise("List both in the Release again, or let the Deployment run before you approve")
 	}
 }
 

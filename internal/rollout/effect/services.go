@@ -47,13 +47,15 @@ func PruneService(svc *world.Service) Delete {
 	}
 }
 
-// TakeBackService makes a Service of a restored revision routable again, after others have used its name. It selects nothing until the
-// next switch.
+// TakeBackService makes a Service of a restored revision routable again, after others have used its name.
 type TakeBackService struct {
 	world.Seen
 	// From is the Release that owns the Service, or empty.
 	From  string
 	Epoch int64
+	// Slot and Revision are the restored Pods that it selects until the next switch. With the zero Slot, it selects nothing.
+	Slot     v1alpha2.Slot
+	Revision string
 	// Ports are the approved ports, or nil if the Service keeps its own.
 	Ports []corev1.ServicePort
 }

@@ -136,8 +136,8 @@ func (g *State) newPromotion() *effect.SwitchRequest {
 	return request
 }
 
-// addRoutes gives the target of a promotion its Services. The switch also moves those that the spec no longer lists. They lose their
-// protection only if the approved revision shows that, which a reinstated one may not.
+// addRoutes gives the target of a promotion its Services. The switch also moves those that the spec no longer lists, unless their team
+// has Pods for them. They lose their protection only if the approved revision shows that, which a reinstated one may not.
 //
 //guard:i1
 func (g *State) addRoutes(target *v1alpha2.RevisionStatus) {
@@ -147,7 +147,11 @@ func (g *State) addRoutes(target *v1alpha2.RevisionStatus) {
 		delete(stillProtected, name)
 	}
 	target.ListedServices = v1alpha2.ServiceNames(g.in.Release.Spec.Services)
-	target.Services = g.in.ServicesWithActive(active, g.in.SpecServices())
+	returnsToTeam := func(service v1alpha2.RoutedService) bool {
+		svc := g.in.Service(service.Name)
+		return svc != nil && stillProtected[service.Name] == "" && g.in.ReturnsToTeam(active, svc)
+	}
+	target.Services = slices.DeleteFunc(g.in.ServicesWithActive(active, g.in.SpecServices()), returnsToTeam)
 	for i, service := range target.Services {
 		if v1alpha2.HasService(g.in.Spec.Written.Services, service.Name) {
 			continue

@@ -17,8 +17,8 @@ import (
 //
 //	the Service                                 the operator
 //	does not exist                              routes the Service when it is created
-//	has the approved ports                      routes it
-//	has other ports, or cannot select Pods      makes it select nothing, restores it (traffic.takeBackServices), and routes it
+//	has the approved ports                      makes it select the restored Pods (traffic.takeBackServices), and routes it
+//	has other ports, or cannot select Pods      makes it select nothing, restores it, and routes it
 //	has no workload in the restored revision    makes it select nothing
 //	was promoted by another Release             leaves it, and warns
 

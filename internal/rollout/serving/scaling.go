@@ -91,6 +91,10 @@ func (s *State) retirePreviousIfDue() {
 	if previous == nil || len(s.in.EnvironmentOf(&previous.RevisionStatus)) == 0 {
 		return
 	}
+	hasNewerRevision := s.Active.RevisionHash != s.in.RevisionHash
+	if !hasNewerRevision && slices.ContainsFunc(s.slotsAwaitingHandover(), s.in.EnvironmentOf(&previous.RevisionStatus).Has) {
+		return
+	}
 	if s.Active.Irreversible && s.AwaitsOpenConnections() && s.mayMoveConnections() {
 		s.retireAfterIrreversibleRevision()
 		return

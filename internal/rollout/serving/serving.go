@@ -43,6 +43,7 @@ package serving
 
 import (
 	"cmp"
+	"slices"
 
 	"github.com/countersign/countersign/api/v1alpha2"
 	"github.com/countersign/countersign/internal/rollout/adoption"
@@ -142,8 +143,9 @@ func Watch(in *world.World, services traffic.State) State {
 	s.replaceLostPodsAfterRollback()
 	s.makeRoom()
 
-	// 6. Remove the in-place workloads of other revisions, unless steps 4 and 5 have started them for a rollback.
-	s.InPlace = inplace.RemoveOthers(s.InPlace, s.nextBackends(), s.formerBackends(), s.traffic.Switch)
+	// 6. Remove the in-place workloads of other revisions, unless steps 4 and 5 have started them for a rollback, or they still serve.
+	kept := slices.Concat(s.nextBackends(), s.slotsAwaitingHandover())
+	s.InPlace = inplace.RemoveOthers(s.InPlace, kept, s.formerBackends(), s.traffic.Switch)
 	return s
 }
 

@@ -70,6 +70,15 @@ func (s *State) nextBackends() []v1alpha2.Slot {
 	return slots
 }
 
+// slotsAwaitingHandover returns the slots of removed workloads whose Pods serve until those of their team are available.
+func (s *State) slotsAwaitingHandover() []v1alpha2.Slot {
+	slots := s.in.SlotsAwaitingHandover(s.Active)
+	if len(slots) > 0 {
+		s.out.WakeBy(s.in.Now.Add(world.PollInterval)) // no watch reports the team's Deployment
+	}
+	return slots
+}
+
 // formerBackends returns the in-place slots from which the last switch has moved a Service to another workload.
 //
 //guard:i2

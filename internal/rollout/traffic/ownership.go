@@ -80,6 +80,10 @@ func (t *State) takeBackServices() {
 		if isOwn || len(svc.Ports) == 0 {
 			write.Ports = world.PortsWith(approved, svc)
 		}
+		if svc.Unsupported == "" && !world.PortsDiffer(approved, svc) { // Its clients then lose no request.
+			write.Slot = service.Slot(t.active.Color)
+			write.Revision = t.active.Label()
+		}
 		t.takingOwnership = true
 		t.out.DoLater(write)
 		if !isOwn && !svc.Unrouted {
@@ -101,6 +105,7 @@ func (t *State) withholdReservedServices() {
 		wasRouted := t.active.PromotedPorts()[svc.Name] != ""
 		switch {
 		case !wasRouted && !svc.Unrouted && t.in.WhereElseLeads(svc) != "":
+		case svc.Owner != "" && t.selectsRestoredWorkload(svc):
 		case svc.Owner == "":
 			if svc.InIndex {
 				t.writeOwnership(effect.TakeOwnership{Seen: svc.Seen(), Unroute: !keepsPods})
@@ -111,6 +116,16 @@ func (t *State) withholdReservedServices() {
 			t.unrouteService(svc)
 		}
 	}
+}
+
+// selectsRestoredWorkload reports whether a Service that a rollback takes back reaches the approved Pods on the approved ports.
+func (t *State) selectsRestoredWorkload(svc *world.Service) bool {
+	if t.active == nil {
+		return false
+	}
+	restored := t.active.RevisionStatus
+	restored.Services = t.active.ServicesToReclaim
+	return svc.IsRouted() && svc.Selects(&restored) && !world.PortsDiffer(restored.Services, svc)
 }
 
 // hasStartedWorkload reports whether a listed Service belongs to a new in-place workload that has its approval to start.
@@ -222,8 +237,7 @@ func (t *State) selectsUnpromotedInPlace(svc *world.Service) bool {
 	if t.hasStartedWorkload(svc) && len(t.in.SourceOf(svc.Workload).ReplicaSets) == 0 {
 		return false
 	}
-	hasSafeSelector := len(svc.Manifest.Selector) > 0 && !t.selectsCandidate(svc.Manifest.Selector)
-	return svc.Slot().IsInPlace() && svc.Owner != "" && !t.in.WasPromoted(t.active, svc) && hasSafeSelector
+	return svc.Slot().IsInPlace() && svc.Owner != "" && !t.in.WasPromoted(t.active, svc) && t.in.HasSafeManifestSelector(svc)
 }
 
 // ownershipEpoch returns the epoch for a selector that changes outside a switch. All such writes of a decision share one.
@@ -277,8 +291,8 @@ func (t *State) hasOtherEndpoints(svc *world.Service) bool {
 	return svc.Endpoints.Other > 0
 }
 
-// orphanServices orphans Services that neither the spec nor the active revision names. If such a Service was changed to
-// select an unapproved revision, the operator first makes it select nothing.
+// orphanServices orphans Services that neither the spec nor the active revision names. If such a Service selects another
+// revision, and has no selector of its own to return to, the operator first makes it select nothing.
 func (t *State) orphanServices() {
 	for i := range t.in.Services {
 		svc := &t.in.Services[i]
@@ -294,7 +308,7 @@ func (t *State) orphanServices() {
 			continue // It belongs to the revision of a deleted Release, which only a promotion can change.
 		}
 		selectsUnapprovedColor := selectsBlueOrGreen(svc) && !t.in.MayServe(t.active, svc.Color)
-		if svc.SelectsBothColors || selectsUnapprovedColor {
+		if (svc.SelectsBothColors || selectsUnapprovedColor) && !t.in.HasSafeManifestSelector(svc) {
 			t.unrouteService(svc)
 			continue
 		}

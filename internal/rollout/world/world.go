@@ -113,6 +113,8 @@ type Workloads struct {
 	UnroutedPods []Pod
 	// FormerSources are the Deployments and CronJobs that the Release has paused, and no longer names.
 	FormerSources []Source
+	// FormerWorkloads are the workloads that leave the Release, while their teams keep the Deployments.
+	FormerWorkloads []FormerWorkload
 	// Jobs of checks and of spec.prePromotionJobs, and foreign Jobs with the name of one.
 	Jobs []Job
 	// Copies are the snapshots of ConfigMaps and Secrets, and foreign objects with the name of a snapshot.

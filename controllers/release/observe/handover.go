@@ -1,0 +1,78 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package observe
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	appsv1 "k8s.io/api/apps/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/utils/ptr"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/countersign/countersign/api/v1alpha2"
+	"github.com/countersign/countersign/internal/rollout/world"
+)
+
+// readFormerWorkloads reads the sources of the serving workloads that the spec no longer names. After the promotion, such a source has
+// lost its label, so only the replaced revision still has its name. Usually, there is nothing to read.
+func (o *Observer) readFormerWorkloads(ctx context.Context, w *world.World) error {
+	active := w.Release.Status.Active
+	if active == nil {
+		return nil
+	}
+	if err := o.readFormerWorkloadsOf(ctx, w, active.Digest, active.Color); err != nil {
+		return err
+	}
+	if w.HasPassed(world.HandoverDeadline(active)) {
+		return nil
+	}
+	return o.readFormerWorkloadsOf(ctx, w, active.Replaced, active.Color.Other())
+}
+
+func (o *Observer) readFormerWorkloadsOf(ctx context.Context, w *world.World, digest string, color v1alpha2.Color) error {
+	promoted := w.StoredRevision(digest)
+	if promoted == nil {
+		return nil
+	}
+	for _, workload := range promoted.Workloads {
+		isThisSource := func(ref v1alpha2.WorkloadSpec) bool { return ref.SourceRef() == workload.SourceRef() }
+		hasLeft := workload.Source != "" && !slices.ContainsFunc(w.Release.References(), isThisSource)
+		if !hasLeft || !v1alpha2.ServesTraffic(promoted.Routes(), workload.Name) {
+			continue
+		}
+
+		source := &appsv1.Deployment{}
+		err := o.Live.Get(ctx, client.ObjectKey{Namespace: w.Release.Namespace, Name: workload.Source}, source)
+		if apierrors.IsNotFound(err) || isPermanentError(err) || source.DeletionTimestamp != nil {
+			continue
+		}
+		if err != nil {
+			return fmt.Errorf("get Deployment %s/%s: %w", w.Release.Namespace, workload.Source, err)
+		}
+		w.FormerWorkloads = append(w.FormerWorkloads, formerWorkloadOf(w, source, workload.Slot(color)))
+	}
+	return nil
+}
+
+func formerWorkloadOf(w *world.World, source *appsv1.Deployment, slot v1alpha2.Slot) world.FormerWorkload {
+	former := world.FormerWorkload{
+		Slot:         slot,
+		Source:       source.Name,
+		PodLabels:    source.Spec.Template.Labels,
+		UsesRecreate: source.Spec.Strategy.Type == appsv1.RecreateDeploymentStrategyType,
+	}
+	switch {
+	case w.UnmanagedWorkloads.Judge(&source.Spec.Template.Spec).Denied():
+		former.WhyStopped = "a policy denies its Pods without a Release"
+	case source.Spec.Paused && source.Labels[v1alpha2.TemplateOfLabel] != w.Release.Name:
+		former.WhyStopped = "it is paused"
+	}
+	// Until Kubernetes has seen that it has resumed, its status mirrors the Pods of the Release.
+	showsOwnPods := !source.Spec.Paused && source.Status.ObservedGeneration >= source.Generation
+	former.IsAvailable = showsOwnPods && source.Status.AvailableReplicas >= ptr.Deref(source.Spec.Replicas, 1)
+	return former
+}

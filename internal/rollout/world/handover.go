@@ -1,0 +1,86 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package world
+
+import (
+	"time"
+
+	"github.com/countersign/countersign/api/v1alpha2"
+	"github.com/countersign/countersign/internal/workload/pruning"
+)
+
+// A team can take a workload and its Service out of the Release, and keep both in its chart. The Service then continues as it would in a
+// rolling update, because the selector of its manifest also matches the Pods that have served so far:
+//
+//	what happens                   Service api selects  api-blue     the team's Deployment api
+//	the candidate lacks api        api-blue             serves       is paused
+//	the promotion                  app=api              serves       resumes
+//	the team's Pods are available  app=api              serves       serves
+//	the previous revision retires  app=api              has no Pods  serves
+
+// FormerWorkload is a workload that has served traffic and that the spec no longer names, although its source still exists.
+type FormerWorkload struct {
+	// Slot has its promoted Pods.
+	Slot v1alpha2.Slot
+	// Source is the name of the team's Deployment, and PodLabels are the labels of its template.
+	Source    string
+	PodLabels map[string]string
+	// WhyStopped says why the source will run no Pods without the Release. It is empty if the source runs, or resumes at the promotion.
+	WhyStopped string
+	// UsesRecreate is true if the source's Pods must not run beside the promoted ones.
+	UsesRecreate bool
+	// IsAvailable is true if the source has all its own Pods.
+	IsAvailable bool
+}
+
+// LosesItsBackend reports whether the next promotion removes a Service together with its workload, and the selector of its manifest
+// reaches no other workload of the Release. active can be nil.
+func (w *World) LosesItsBackend(active *v1alpha2.ActiveStatus, svc *Service) bool {
+	if !active.Routes(svc.Name) || svc.Owner != w.Release.Name || v1alpha2.HasService(w.Release.Spec.Services, svc.Name) {
+		return false
+	}
+	return w.Spec.Workload(w.NewestBackendOf(svc).Workload) == nil && w.HasSafeManifestSelector(svc)
+}
+
+// HasSafeManifestSelector reports whether the manifest of a Service has a selector, and that selector matches no Pod of a candidate.
+func (w *World) HasSafeManifestSelector(svc *Service) bool {
+	return len(svc.Manifest.Selector) > 0 && w.CandidateBehind(svc.Manifest.Selector).Workload == ""
+}
+
+// FormerWorkloadBehind returns the former workload whose source the manifest of a Service selects, or nil.
+func (w *World) FormerWorkloadBehind(svc *Service) *FormerWorkload {
+	return Find(w.FormerWorkloads, func(former *FormerWorkload) bool { return SelectorMatches(svc.Manifest.Selector, former.PodLabels) })
+}
+
+// HasPodsOfTeam reports whether a Service that loses its backend has other Pods, or gets them with the promotion.
+func (w *World) HasPodsOfTeam(active *v1alpha2.ActiveStatus, svc *Service) bool {
+	former := w.FormerWorkloadBehind(svc)
+	willResume := former != nil && former.WhyStopped == ""
+	return w.LosesItsBackend(active, svc) && (willResume || svc.UnmanagedWorkload != "")
+}
+
+// ReturnsToTeam reports whether the promotion that removes a Service returns it to its team, instead of switching it.
+func (w *World) ReturnsToTeam(active *v1alpha2.ActiveStatus, svc *Service) bool {
+	return w.HasPodsOfTeam(active, svc) && svc.Presence != pruning.Gone
+}
+
+// SlotsAwaitingHandover returns the slots of removed workloads whose Pods keep serving, because their team's Pods are still starting.
+// That ends at HandoverDeadline. active can be nil.
+func (w *World) SlotsAwaitingHandover(active *v1alpha2.ActiveStatus) (slots []v1alpha2.Slot) {
+	if active == nil || w.HasPassed(HandoverDeadline(active)) {
+		return nil
+	}
+	for _, former := range w.FormerWorkloads {
+		isStarting := former.WhyStopped == "" && !former.IsAvailable
+		if isStarting && !former.UsesRecreate && !HasPromoted(active, former.Source) {
+			slots = append(slots, former.Slot)
+		}
+	}
+	return slots
+}
+
+// HandoverDeadline is how long the Pods of a removed workload wait for those of its team: as long as a candidate may take to start.
+func HandoverDeadline(active *v1alpha2.ActiveStatus) time.Time {
+	return active.StartTime.Add(Seconds(active.ProgressDeadlineSeconds))
+}
