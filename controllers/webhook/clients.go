@@ -29,6 +29,9 @@ func isApply(req admission.Request) bool {
 	return slices.Contains(applyingManagers, fieldManagerOf(req))
 }
 
+// isHelm reports whether the Helm command sends a request. Flux has another field manager.
+func isHelm(req admission.Request) bool { return fieldManagerOf(req) == "helm" }
+
 // replacesWithManifest reports whether a request overwrites an object regardless of its content, as helm upgrade --force and
 // kubectl replace do. A client that has edited the stored object, and so relies on optimistic concurrency, also sends its UID.
 func replacesWithManifest(req admission.Request, sent metav1.Object) bool {

@@ -60,6 +60,9 @@ type DeploymentWebhook struct {
 //
 //guard:i6
 func (w *DeploymentWebhook) Handle(ctx context.Context, req admission.Request) admission.Response {
+	if req.SubResource == "scale" {
+		return w.handleScale(ctx, req)
+	}
 	ref := v1alpha2.ConfigRef{Kind: cmp.Or(v1alpha2.ConfigKind(req.Kind.Kind), v1alpha2.Deployment), Name: req.Name}
 	stored := blankSource(ref.Kind)
 	sent := blankSource(ref.Kind)
@@ -115,6 +118,14 @@ func (w *DeploymentWebhook) Handle(ctx context.Context, req admission.Request) a
 	if triesToResume && !contentChanged && !isApply(req) {
 		response = response.WithWarnings(staysPausedWarning(req.Name, releaseKey))
 	}
+	if deployment, ok := sent.(*appsv1.Deployment); ok && !isCreate {
+		if !ptr.Equal(deployment.Spec.Replicas, stored.(*appsv1.Deployment).Spec.Replicas) {
+			response = response.WithWarnings(w.warnIfReplicasAreOverridden(ctx, releaseKey, req.Name, ptr.Deref(deployment.Spec.Replicas, 1))...)
+		}
+		if patchesNothing(req, sent, stored) {
+			response = response.WithWarnings(alwaysPausedWarning(req.Name, releaseKey))
+		}
+	}
 	if contentChanged || isApply(req) {
 		warnings, err := w.warnOfSource(ctx, req, releaseKey, stored, sent)
 		response = response.WithWarnings(warnings...)
@@ -132,6 +143,12 @@ func staysPausedWarning(deployment string, release client.ObjectKey) string {
 	return fmt.Sprintf("Deployment %s stays paused, because Release %s runs its template after approval. "+
 		"To restart the Pods: kubectl rollout restart deployment -n %s -l %s=%[2]s. %[5]s",
 		deployment, release.Name, release.Namespace, v1alpha2.ReleaseLabel, restart.KeepsDigests)
+}
+
+// alwaysPausedWarning is for a user who tries to hold a release by pausing a Deployment in spec.workloads.
+func alwaysPausedWarning(deployment string, release client.ObjectKey) string {
+	return fmt.Sprintf("This patch changes nothing. Deployment %s is always paused, which holds no promotion. "+
+		"To hold one, set spec.paused in Release %s, or run: kubectl countersign pause %[2]s -n %s", deployment, release.Name, release.Namespace)
 }
 
 // formerReleaseOf returns the deleted Release because of which an object starts no Pods, or an empty string.

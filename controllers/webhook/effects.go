@@ -140,6 +140,9 @@ func (w *Webhook) warnIfSpecIsNotServing(ctx context.Context, r *request) error 
 		sentence := fmt.Sprintf("Release %s waits until you create %s", rel.Name, wording.Few(r.missing, 4))
 		warnings = []string{strings.Join(append([]string{sentence}, warnings...), ". ")}
 	}
+	if r.isCreate() && isHelm(r.req) && !approval.NeedsNoApproval(policies) {
+		warnings = append(warnings, "If the application has no Pods yet, --wait in Helm 4 waits for the first approval. Omit it in that case")
+	}
 	r.warnings = append(r.warnings, warnings...)
 	return nil
 }

@@ -21,16 +21,17 @@ import (
 	"github.com/countersign/countersign/internal/server/memsize"
 	"github.com/countersign/countersign/internal/text/jsonsize"
 	"github.com/countersign/countersign/internal/workload/application"
+	"github.com/countersign/countersign/internal/workload/hook"
 )
 
-// These are the URL paths of the webhooks for the first ReplicaSet or Job of a workload, and for the Pods of package pin.
+// These are the URL paths of the webhooks for the first ReplicaSet, Job or Pod of a workload, and for the Pods of package pin.
 const (
 	FirstPodsPath = "/delay-first-pods"
 	PinPath       = "/mutate-v1-pin-pod"
 )
 
-// Helm and the GitOps tools create a new Deployment or CronJob before the Release that names it. handleFirstPods denies its first
-// ReplicaSet or Job until that Release has had its time. Kubernetes retries automatically, so nothing has to end the delay, and a
+// Helm and the GitOps tools create a new Deployment, CronJob or Job before the Release that names it. handleFirstPods denies its first
+// ReplicaSet, Job or Pod until that Release has had its time. Kubernetes retries automatically, so nothing has to end the delay, and a
 // workload also starts while Countersign is down. On a first installation, nothing shows yet whether a Release follows.
 //
 //guard:i19
@@ -40,7 +41,7 @@ func (w *Webhook) handleFirstPods(ctx context.Context, req admission.Request) ad
 		return admission.Allowed("")
 	}
 	owner := metav1.GetControllerOfNoCopy(&child)
-	if owner == nil || !canBeSource(owner.Kind) {
+	if owner == nil || (!canBeSource(owner.Kind) && owner.Kind != string(v1alpha2.JobKind)) {
 		return admission.Allowed("")
 	}
 
@@ -61,6 +62,9 @@ func (w *Webhook) handleFirstPods(ctx context.Context, req admission.Request) ad
 //guard:i19
 func (w *Webhook) whyFirstPodsWait(ctx context.Context, namespace string, ref v1alpha2.ConfigRef) (string, error) {
 	workload := blankSource(ref.Kind)
+	if ref.Kind == v1alpha2.JobKind {
+		workload = &batchv1.Job{}
+	}
 	err := w.Live.Get(memsize.WithLimit(ctx, jsonsize.ObjectLimit), client.ObjectKey{Namespace: namespace, Name: ref.Name}, workload)
 	if errors.Is(err, jsonsize.ErrTooLarge) {
 		return "", nil // no Release can run this workload, and a retry would fail again
@@ -68,14 +72,15 @@ func (w *Webhook) whyFirstPodsWait(ctx context.Context, namespace string, ref v1
 	if err != nil {
 		return "", client.IgnoreNotFound(err)
 	}
-	cronJob, isCronJob := workload.(*batchv1.CronJob)
-	hasRun := isCronJob && cronJob.Status.LastScheduleTime != nil
-	if hasRun || application.Of(workload) == "" {
+	if !isNewInChart(workload) {
 		return "", nil
 	}
 
 	if w.Now().Before(apply.WorkloadSettlesAt(workload.GetCreationTimestamp().Time)) {
 		return "starts in a few seconds, unless a Release of the same apply names it", nil
+	}
+	if ref.Kind == v1alpha2.JobKind {
+		return w.whyJobIsHeld(ctx, namespace, ref.Name)
 	}
 	release, err := releaseOf(ctx, w.Live, namespace, ref)
 	if release == "" {
@@ -83,6 +88,27 @@ func (w *Webhook) whyFirstPodsWait(ctx context.Context, namespace string, ref v1
 	}
 	// The operator has not paused the workload yet.
 	return "starts no Pod, because Release " + release + " runs its template after approval", nil
+}
+
+// isNewInChart reports whether a workload comes from a deployment tool, and has never run. For a Deployment, the match condition of the
+// webhook has checked the latter. A hook gains nothing from a delay, because the tool writes the Release only when the hook has ended.
+func isNewInChart(workload client.Object) bool {
+	switch workload := workload.(type) {
+	case *batchv1.CronJob:
+		return application.Of(workload) != "" && workload.Status.LastScheduleTime == nil
+	case *batchv1.Job:
+		return hook.IsOrdinaryJobOfChart(workload) && hook.HasHadNoPod(workload)
+	}
+	return application.Of(workload) != ""
+}
+
+// whyJobIsHeld is whyFirstPodsWait for a Job whose delay is over. The operator has yet to let such a Job complete.
+func (w *Webhook) whyJobIsHeld(ctx context.Context, namespace, job string) (string, error) {
+	reference, err := referenceSearch{live: w.Live, namespace: namespace, job: job}.findReference(ctx)
+	if reference == nil {
+		return "", err
+	}
+	return "starts no Pod, because Release " + reference.release + " runs it after approval", nil
 }
 
 // handlePinPod removes what other admission controllers have injected into a Pod of package pin.

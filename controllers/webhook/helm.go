@@ -20,6 +20,13 @@ import (
 	"github.com/countersign/countersign/internal/workload/pruning"
 )
 
+// helmWaitWarning names a command that waits wherever the Release is. Helm skips paused Deployments, so only a Release in the chart makes
+// Helm 4 wait, and Helm 3 ignores that too: https://github.com/helm/helm/blob/v3.19.0/pkg/kube/ready.go
+func helmWaitWarning(rel *v1alpha2.Release) string {
+	return fmt.Sprintf("helm --wait waits for the new Pods only with Helm 4, and only if the chart contains Release %s. "+
+		"To wait in any setup: kubectl rollout status deployment -n %s -l %s=%[1]s", rel.Name, rel.Namespace, v1alpha2.TemplateOfLabel)
+}
+
 // keptObjectWarnings names the objects that a template stops using, and that package pruning keeps. See warnOfKeptServices.
 func keptObjectWarnings(rel *v1alpha2.Release, before, after resolved.Spec) []string {
 	var kept []string

@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	admissionv1 "k8s.io/api/admission/v1"
+	appsv1 "k8s.io/api/apps/v1"
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/equality"
@@ -185,6 +186,39 @@ func (w *Webhook) warnOfDeniedCronJobs(ctx context.Context, r *request) error {
 	return nil
 }
 
+// warnOfDeniedFormerWorkloads is for a Release that stops listing a Deployment that cannot run without it. A deployment tool prunes
+// objects last, so the webhook cannot know whether the team keeps that Deployment.
+func (w *Webhook) warnOfDeniedFormerWorkloads(ctx context.Context, r *request) error {
+	if r.isCreate() {
+		return nil
+	}
+	removed := slices.DeleteFunc(r.old.References(), func(old v1alpha2.WorkloadSpec) bool {
+		return slices.ContainsFunc(r.new.References(), func(ref v1alpha2.WorkloadSpec) bool { return ref.SourceRef() == old.SourceRef() })
+	})
+	if len(removed) == 0 || w.Live == nil {
+		return nil
+	}
+	var policies v1alpha2.ApprovalPolicyList
+	if err := w.Reader.List(ctx, &policies, client.UnsafeDisableDeepCopy); err != nil {
+		return fmt.Errorf("list ApprovalPolicies: %w", err)
+	}
+	rules := unmanaged.RulesOf(policies.Items, r.new.Namespace)
+
+	ctx, cancel := forOptionalReads(ctx, apiServerTimeout/2)
+	defer cancel()
+	for _, ref := range removed {
+		source := &appsv1.Deployment{}
+		if ref.Kind != v1alpha2.Deployment || w.Live.Get(ctx, client.ObjectKey{Namespace: r.new.Namespace, Name: ref.Source}, source) != nil {
+			continue
+		}
+		if rules.Judge(&source.Spec.Template.Spec).Denied() {
+			r.warn("Deployment %s stops with the promotion, and its Services lose their Pods, because a policy denies them without a Release. "+
+				"If you still need it, keep it in spec.workloads, or ask the platform team for an exception", ref.Source)
+		}
+	}
+	return nil
+}
+
 // describeServicesOf returns a sentence with the Services that wait for the Pods of a template, or is empty. template can be nil.
 // A Service that a Release routes, for example one that a rollback has left over, waits even if the Pods may run.
 func (w *Webhook) describeServicesOf(ctx context.Context, namespace string, template *corev1.PodTemplateSpec, isDenied bool) string {
@@ -244,9 +278,11 @@ func unmanagedWorkloadWarning(req admission.Request, workload *anyWorkload, verd
 		return fmt.Sprintf("%s belongs to no Release yet, so %s. Name it in spec.workloads of a Release, or %s", name, result, ask)
 	case hookTime != hook.NoHook && !canWait:
 		return fmt.Sprintf("%s is a hook that no Release can hold, so %s. Turn it off, or %s", name, result, ask)
+	case req.Kind.Kind == "Job" && hook.IsOrdinaryJobOfChart(&workload.Metadata):
+		return fmt.Sprintf("%s is new, and waits a few seconds for a Release to name it in spec.prePromotionJobs. Otherwise, %s", name, result)
 	case req.Kind.Kind == "Job":
 		return fmt.Sprintf("%s belongs to no Release, so %s. Name it in a jobRef in spec.prePromotionJobs, or %s. "+
-			"Helm creates Jobs before a Release, so a new jobRef holds the Job from the next upgrade on", name, result, ask)
+			"Helm creates hooks before a Release, so a new jobRef holds a hook from the next upgrade on", name, result, ask)
 	}
 	return fmt.Sprintf("%s belongs to no Release, so %s. "+
 		"A Release can run only Deployments and CronJobs: use one of these, or %s", name, result, ask)

@@ -96,7 +96,11 @@ func (w *DeploymentWebhook) warnOfSource(
 	warnings = append(warnings, returningClaimWarnings(rel, sent)...)
 
 	ref := v1alpha2.ConfigRef{Kind: cmp.Or(v1alpha2.ConfigKind(req.Kind.Kind), v1alpha2.Deployment), Name: req.Name}
-	return append(warnings, warnIfNotServing(rel, policies, kindAndName(req), hasSource(sent, ref), imageref.All(after, nil)...)...), nil
+	notServing := warnIfNotServing(rel, policies, kindAndName(req), hasSource(sent, ref), imageref.All(after, nil)...)
+	if notServing != nil && isHelm(req) && ref.Kind == v1alpha2.Deployment {
+		notServing = append(notServing, helmWaitWarning(rel))
+	}
+	return append(warnings, notServing...), nil
 }
 
 // templateWarnings returns the warnings about a spec. old and before are the Release and its spec before the request, and old can

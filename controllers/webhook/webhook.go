@@ -264,6 +264,7 @@ func (w *Webhook) stepsFor(ctx context.Context, r *request) ([]reviewStep, error
 		w.warnOfKeptServices,
 		w.warnOfSync,
 		w.warnOfDeniedCronJobs,
+		w.warnOfDeniedFormerWorkloads,
 		w.warnIfSpecIsNotServing,
 		w.addLink,
 	}, nil

@@ -81,9 +81,10 @@ rules:
 - apiGroups: [""]
   resources: [pods]
   verbs: [get, list, watch, patch, delete]
+# The operator completes the deletion of a stale EndpointSlice that keeps old addresses in an approved Service.
 - apiGroups: [discovery.k8s.io]
   resources: [endpointslices]
-  verbs: [get, list, watch]
+  verbs: [get, list, watch, patch, delete]
 # The operator reads the ConfigMaps and Secrets that Releases use, and those in tls.ca of checks. It
 # watches only the metadata of the others. It deletes only snapshots, and the Secrets that store hooks.
 - apiGroups: [""]

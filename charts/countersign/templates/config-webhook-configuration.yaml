@@ -299,11 +299,16 @@ webhooks:
   objectSelector:
     matchExpressions:
     - {key: countersign.dev/release, operator: DoesNotExist}
+  matchConditions:
+  - name: not-an-autoscaler-of-kubernetes # it reads no warning
+    expression: >-
+      request.?subResource.orValue('') != 'scale' ||
+      !request.userInfo.username.startsWith('system:serviceaccount:kube-system:') && request.userInfo.username != 'system:kube-controller-manager'
   rules:
   - apiGroups: [apps]
     apiVersions: ["*"]
     operations: [CREATE, UPDATE]
-    resources: [deployments]
+    resources: [deployments, deployments/scale]
     scope: Namespaced
   - apiGroups: [batch]
     apiVersions: ["*"]
@@ -447,7 +452,7 @@ webhooks:
     operations: [CREATE]
     resources: [jobs]
     scope: Namespaced
-# This webhook delays the first Pods of a Deployment or CronJob from a chart by some seconds, because a Release of the same apply may
+# This webhook delays the first Pods of a Deployment, CronJob or Job from a chart by some seconds, because a Release of the same apply may
 # name it. If it does not answer, the Pods start at once.
 - name: first-pods.countersign.dev
   admissionReviewVersions: [v1]
@@ -475,10 +480,15 @@ webhooks:
   matchConditions:
   - name: may-be-the-first
     expression: >-
-      object.metadata.?ownerReferences.orValue([]).exists(r, r.?controller.orValue(false) && (r.kind == 'CronJob' ||
+      object.metadata.?ownerReferences.orValue([]).exists(r, r.?controller.orValue(false) && (r.kind in ['CronJob', 'Job'] ||
       r.kind == 'Deployment' && object.metadata.?annotations[?'deployment.kubernetes.io/revision'].orValue('') == '1')) &&
       !object.metadata.?annotations[?'cronjob.kubernetes.io/instantiate'].hasValue()
   rules:
+  - apiGroups: [""]
+    apiVersions: ["*"]
+    operations: [CREATE]
+    resources: [pods]
+    scope: Namespaced
   - apiGroups: [apps]
     apiVersions: ["*"]
     operations: [CREATE]

@@ -189,14 +189,15 @@ func hasJob(hooks []hook.Stored, job string) bool {
 func (r *Reconciler) handleJob(
 	ctx context.Context, metadata *metav1.PartialObjectMetadata, stored, wanted []hook.Stored, refs []*v1alpha2.HookRef,
 ) error {
-	isStored := slices.ContainsFunc(stored, func(one hook.Stored) bool { return one.UID == string(metadata.UID) })
+	i := slices.IndexFunc(stored, func(one hook.Stored) bool { return one.UID == string(metadata.UID) })
+	isStored := i >= 0
 	if !isStored && hasJob(wanted, metadata.Name) {
 		job := &batchv1.Job{}
 		err := r.Live.Get(ctx, client.ObjectKeyFromObject(metadata), job)
 		if err != nil {
 			return client.IgnoreNotFound(err)
 		}
-		if err := r.storeJob(ctx, job, hook.IsNamed(refs, job.Name)); err != nil {
+		if err := r.storeJob(ctx, job, hook.IsNamed(refs, job.Name), hook.MayHaveRun(job)); err != nil {
 			return fmt.Errorf("store hook %s/%s: %w", job.Namespace, job.Name, err)
 		}
 	}
@@ -208,8 +209,28 @@ func (r *Reconciler) handleJob(
 		return r.completeJob(ctx, metadata)
 	case state == hook.Completed && hasJob(wanted, metadata.Name):
 		return r.countSuccess(ctx, metadata)
+	case isStored && stored[i].IsOrdinary && stored[i].Ran && stored[i].Problem == "" && hook.IsNamed(refs, metadata.Name):
+		return r.completeDelayedJob(ctx, metadata)
 	}
 	return nil
+}
+
+// completeDelayedJob ends an ordinary Job whose first Pod the webhook has delayed until a jobRef named it. Its completions are immutable,
+// but Kubernetes counts the successes in its status. A Job that has got a Pod runs to its end.
+func (r *Reconciler) completeDelayedJob(ctx context.Context, metadata *metav1.PartialObjectMetadata) error {
+	job := &batchv1.Job{}
+	if err := r.Live.Get(ctx, client.ObjectKeyFromObject(metadata), job); err != nil {
+		return client.IgnoreNotFound(err)
+	}
+	// Kubernetes sets the start time after its first attempt to create a Pod.
+	if job.Status.StartTime == nil || !hook.HasHadNoPod(job) {
+		return nil
+	}
+	if err := r.setOneSuccess(ctx, job); err != nil {
+		return client.IgnoreNotFound(err)
+	}
+	const isNamed, ran = true, false
+	return r.storeJob(ctx, job, isNamed, ran)
 }
 
 // countSuccess releases the Pods that wait for a hook. See hook.LacksSuccess.
@@ -218,8 +239,12 @@ func (r *Reconciler) countSuccess(ctx context.Context, metadata *metav1.PartialO
 	if err := r.Live.Get(ctx, client.ObjectKeyFromObject(metadata), job); err != nil || !hook.LacksSuccess(job) {
 		return client.IgnoreNotFound(err)
 	}
+	return client.IgnoreNotFound(r.setOneSuccess(ctx, job))
+}
+
+func (r *Reconciler) setOneSuccess(ctx context.Context, job *batchv1.Job) error {
 	patch := fmt.Appendf(nil, `{"metadata":{"resourceVersion":%q},"status":{"succeeded":1}}`, job.ResourceVersion)
-	return client.IgnoreNotFound(r.Client.Status().Patch(ctx, job, client.RawPatch(types.MergePatchType, patch), direct))
+	return r.Client.Status().Patch(ctx, job, client.RawPatch(types.MergePatchType, patch), direct)
 }
 
 // completeJob lets a Job from hook.Hold end without a Pod.
@@ -237,7 +262,7 @@ func (r *Reconciler) completeJob(ctx context.Context, metadata *metav1.PartialOb
 }
 
 // storeJob writes the Secret of a Job, with the ConfigMaps and Secrets that the tool may delete together with that Job.
-func (r *Reconciler) storeJob(ctx context.Context, job *batchv1.Job, isNamed bool) error {
+func (r *Reconciler) storeJob(ctx context.Context, job *batchv1.Job, isNamed, ran bool) error {
 	account := hook.AccountOf(job)
 	if err := r.Live.Get(ctx, client.ObjectKeyFromObject(account), account); client.IgnoreNotFound(err) != nil {
 		return err
@@ -247,7 +272,7 @@ func (r *Reconciler) storeJob(ctx context.Context, job *batchv1.Job, isNamed boo
 		UID:            string(job.UID),
 		Time:           job.CreationTimestamp.Time,
 		Application:    application.Of(job),
-		Ran:            hook.MayHaveRun(job),
+		Ran:            ran,
 		Problem:        hook.Problem(job, account),
 		IsNamed:        isNamed,
 		IsOrdinary:     hook.TimeOf(job) == hook.NoHook,

@@ -13,7 +13,8 @@
 //	the operator runs the stored template after the approval, as a pre-promotion Job
 //
 // The operator also stores the hooks that no jobRef names yet, because the Release can come later in the same apply. Such a
-// hook runs normally, unless a policy denies its Pods.
+// hook runs normally, unless a policy denies its Pods. An ordinary Job first waits a few seconds for that Release, and then completes
+// without a Pod if a jobRef names it.
 package hook
 
 import (
@@ -113,6 +114,19 @@ func IsOfApplication(job metav1.Object) bool {
 	isHeld := annotations[v1alpha2.HookAnnotation] != ""
 	isOrdinary := TimeOf(job) == NoHook && (isApplied || isHeld)
 	return metav1.GetControllerOfNoCopy(job) == nil && (isOrdinary || IsOfDeployment(job))
+}
+
+// IsOrdinaryJobOfChart reports whether a deployment tool creates a Job together with its other objects, and not as a hook.
+func IsOrdinaryJobOfChart(job metav1.Object) bool {
+	return TimeOf(job) == NoHook && application.Of(job) != "" && metav1.GetControllerOfNoCopy(job) == nil
+}
+
+// HasHadNoPod reports whether the status of a Job counts no Pod.
+func HasHadNoPod(job *batchv1.Job) bool {
+	status := &job.Status
+	uncounted := ptr.Deref(status.UncountedTerminatedPods, batchv1.UncountedTerminatedPods{})
+	counted := status.Active + status.Succeeded + status.Failed + ptr.Deref(status.Terminating, 0)
+	return counted == 0 && len(uncounted.Succeeded)+len(uncounted.Failed) == 0
 }
 
 // PrecedesInstallation reports whether a deployment tool creates a Job for the first installation too, and before it waits for the
