@@ -32,7 +32,7 @@ run() {
 # run_on_cluster is run for tests that start a cluster. Go cannot cache their results, because it does not see the code of the
 # binaries that they build. One package runs at a time, so that no cluster is starved of CPU.
 run_on_cluster() {
-  format=testname run "$1" "$2" -p=1 -count=1 -timeout=3h "${@:3}"
+  format=${format:-testname} run "$1" "$2" -p=1 -count=1 -timeout=3h "${@:3}"
 }
 
 e2e() {
@@ -40,7 +40,8 @@ e2e() {
     echo "There is no end-to-end suite $1. Choose one of: $(cd test/e2e && echo */ | tr -d /)" >&2
     exit 2
   fi
-  local packages=./e2e/$1/...
+  local packages=./e2e/$1/... format=
+  if [ "$1" = differential ]; then format=standard-verbose; fi # it logs its progress
   if [ "$1" = faults ]; then packages=./e2e/faults; fi # its subpackages are libraries, whose tests would reject its flags
   run_on_cluster "${1//\//-}" test "$packages" "${@:2}"
 }

@@ -22,8 +22,9 @@ jobs:
         - {name: faults, command: make test-e2e SUITE=faults}
         - {name: incidents, command: make test-e2e SUITE=incidents}
         - {name: gitops, command: make test-e2e SUITE=gitops}
-        - {name: charts, command: make test-e2e SUITE=charts}
-        - {name: upgrades, command: COUNTERSIGN_UPGRADES_SEEDS=1-100 make test-e2e SUITE=upgrades}
+        - {name: differential, command: make test-e2e SUITE=differential FLAGS=-seeds=1-28}
+        - {name: differential-fast, command: make test-e2e SUITE=differential FLAGS="-fast -seeds=1-70"}
+        - {name: upgrades, command: make test-e2e SUITE=upgrades}
         - {name: neighbors, command: make test-e2e SUITE=neighbors}
         - {name: pipelines, command: make test-e2e SUITE=pipelines}
         - {name: web, command: make test-e2e SUITE=web}

@@ -5,6 +5,7 @@ package framework
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"io"
 	"os"
@@ -25,6 +26,9 @@ type Command struct {
 	Env []string
 	// Quiet keeps the command line and its output out of the test's log.
 	Quiet bool
+	// Context ends the command early, and Progress gets its output while it runs. Both are optional, and only for [Cluster.TryExec].
+	Context  context.Context
+	Progress io.Writer
 }
 
 // String returns the command line as a person would type it.
@@ -57,11 +61,14 @@ func (c *Cluster) TryExec(t T, command Command) (string, error) {
 	fmt.Fprintln(log, "$", command)
 
 	var output strings.Builder
-	cmd := exec.CommandContext(Context(), command.Path, command.Args...)
+	cmd := exec.CommandContext(cmp.Or(command.Context, Context()), command.Path, command.Args...)
 	cmd.Dir = cmp.Or(command.Dir, Root(t))
 	cmd.Stdin = strings.NewReader(command.Stdin)
 	cmd.Stdout = &output
-	cmd.Stderr = &output
+	if command.Progress != nil {
+		cmd.Stdout = io.MultiWriter(&output, command.Progress)
+	}
+	cmd.Stderr = cmd.Stdout
 	cmd.Env = command.Env
 	err := c.run(cmd)
 

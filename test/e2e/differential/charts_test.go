@@ -1,23 +1,20 @@
 // Copyright The Countersign Authors.
 // SPDX-License-Identifier: Apache-2.0
 
-package charts
+package differential
 
 import (
 	"flag"
 	"path/filepath"
-	"runtime"
-	"strconv"
 	"sync/atomic"
 	"testing"
 
-	utilruntime "k8s.io/apimachinery/pkg/util/runtime"
 	"k8s.io/apimachinery/pkg/util/sets"
 
 	"github.com/countersign/countersign/test/framework"
 )
 
-const defaultDir = "test/e2e/charts/testdata"
+const defaultDir = "test/e2e/differential/testdata/charts"
 
 var (
 	chartsDir  = flag.String("dir", defaultDir, "directory with a folder for each chart, absolute or relative to the repository root")
@@ -27,15 +24,12 @@ var (
 	onlyPlan   = flag.Bool("plan", false, "only log the changes, which needs no cluster")
 )
 
-func TestMain(m *testing.M) {
-	// A chart mostly waits. With many more, Helm starves the webhook, whose calls then time out.
-	utilruntime.Must(flag.Set("test.parallel", strconv.Itoa(2*runtime.NumCPU())))
-	framework.MainIsolated(m, func(t framework.T) { framework.HelmBinary(t) })
-}
-
 func TestCharts(t *testing.T) {
 	framework.SkipIfShort(t)
 	if !*onlyPlan {
+		if !*fast {
+			t.Skip("unedited charts have images that only simulated nodes can run; add -fast")
+		}
 		framework.RequireRoot(t)
 	}
 	dir := *chartsDir
@@ -79,7 +73,6 @@ func TestCharts(t *testing.T) {
 type chartTest struct {
 	chart   *chart
 	changes []change
-	known   knownFailureList
 	// isOwn is true for the charts of this repository, all of whose changes work with plain Helm.
 	isOwn bool
 	// started has the indexes of the changes that -run has selected so far.
@@ -91,12 +84,6 @@ func newChartTest(t *testing.T, c *chart, isOwn bool) *chartTest {
 	changes, err := c.planChanges(framework.Context())
 	framework.Must(t, err)
 	test := &chartTest{chart: c, changes: changes, isOwn: isOwn, started: sets.New[int]()}
-	if isOwn && *mode == "" {
-		test.known = knownFailures.ofChart(c.name)
-	}
-	for _, entry := range test.known.missingFrom(changes) {
-		t.Errorf("a known failure names the change %q, which no longer exists; update knownFailures", entry.change)
-	}
 	t.Cleanup(func() { test.removePair(t) })
 	return test
 }
@@ -108,11 +95,7 @@ func (c *chartTest) runChange(t *testing.T, index int) (skipReason string) {
 	if next.verb == rollback && !c.started.Has(index-1) {
 		c.apply(t, c.changes[index-1])
 	}
-	outcome := c.apply(t, next)
-	for _, entry := range c.known.ofChange(next.name).notSeenIn(outcome) {
-		t.Errorf("the known failure of judge %s for %s did not occur; if it is fixed, remove it from knownFailures", entry.judge, entry.object)
-	}
-	return outcome.skipReason
+	return c.apply(t, next).skipReason
 }
 
 // apply makes a change, after the installation that it may need. The findings of both count.
@@ -127,7 +110,7 @@ func (c *chartTest) apply(t *testing.T, next change) *result {
 	if !c.canApply(next) {
 		return &result{change: next, skipReason: "the step before this change has failed"}
 	}
-	outcome := c.pair.compare(t, next, c.known.ofChange(next.name))
+	outcome := c.pair.compare(t, next)
 	if outcome.skipReason != "" && c.isOwn {
 		t.Errorf("%s: %s", next.name, outcome.skipReason)
 	}

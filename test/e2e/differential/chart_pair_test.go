@@ -1,7 +1,7 @@
 // Copyright The Countersign Authors.
 // SPDX-License-Identifier: Apache-2.0
 
-package charts
+package differential
 
 import (
 	"bytes"
@@ -32,7 +32,7 @@ const owner = "carol"
 
 // A pair is one installation of a chart: a namespace with Countersign, and its plain twin.
 type pair struct {
-	cluster              *chartCluster
+	cluster              *testCluster
 	chart                *chart
 	namespace, twin      string
 	history, twinHistory *history
@@ -54,7 +54,7 @@ type pair struct {
 	leftOver sets.Set[string]
 }
 
-func newPair(cluster *chartCluster, c *chart, changes []change) *pair {
+func newPair(cluster *testCluster, c *chart, changes []change) *pair {
 	suffix := utilrand.String(6)
 	p := &pair{
 		cluster: cluster, chart: c, namespace: "gate-" + suffix, twin: "twin-" + suffix, history: newHistory(), twinHistory: newHistory(),
@@ -118,18 +118,11 @@ func (p *pair) createPolicy(t *testing.T, start verb) {
 	}
 	framework.Must(t, p.cluster.Client(t, framework.Admin).Create(framework.Context(), policy))
 	p.app(helmRelease).AwaitGoverned(t)
-	framework.Eventually(t, "the namespace has the label "+v1alpha2.GovernedLabel, func() error {
-		var namespace corev1.Namespace
-		err := p.cluster.Cache.Get(framework.Context(), client.ObjectKey{Name: p.namespace}, &namespace)
-		if err == nil && namespace.Labels[v1alpha2.GovernedLabel] == "" {
-			return fmt.Errorf("its labels are %v", namespace.Labels)
-		}
-		return err
-	})
+	p.cluster.awaitGovernedLabel(t, p.namespace)
 }
 
 func (p *pair) app(release string) *framework.App {
-	return &framework.App{Cluster: p.cluster.Cluster.Cluster, Namespace: p.namespace, Name: release}
+	return &framework.App{Cluster: p.cluster.Cluster, Namespace: p.namespace, Name: release}
 }
 
 // listExceptions allows the workloads to which testdata/cluster.yaml adds a digest.

@@ -1,7 +1,7 @@
 // Copyright The Countersign Authors.
 // SPDX-License-Identifier: Apache-2.0
 
-package charts
+package differential
 
 import (
 	"crypto/sha256"
@@ -178,60 +178,7 @@ func TestSilence(t *testing.T) {
 }
 
 func passes(r result) bool {
-	return !slices.ContainsFunc(r.findings, func(f finding) bool { return !r.accepts(f) })
-}
-
-func TestWhatAWarningExcuses(t *testing.T) {
-	const warning = "Service shop changes immediately"
-	for _, row := range []struct {
-		judge                      judge
-		impact                     impact
-		messages                   string
-		forgetful, existed, passes bool
-	}{
-		{judge: after, messages: warning, passes: true},
-		{judge: gone, messages: warning, passes: true},
-		{judge: after},
-		{judge: after, impact: alteredWorkload, messages: warning, forgetful: true},
-		{judge: after, impact: unavailable, messages: warning},
-		{judge: after, impact: unavailable, messages: warning, forgetful: true, passes: true},
-		{judge: after, impact: unavailable, messages: warning, forgetful: true, existed: true},
-		{judge: waiting, messages: warning},
-		{judge: approvals, messages: warning},
-		{judge: jobs, messages: warning},
-		{judge: routesWaiting, messages: warning},
-		{judge: stuck, messages: warning},
-		{judge: stuck, messages: warning, forgetful: true},
-		{judge: stuck, forgetful: true},
-	} {
-		r := result{change: change{forgetful: row.forgetful}, messages: row.messages}
-		if row.existed {
-			r.before = readSnapshot(t, releasedShop)
-		}
-		if r.accepts(finding{judge: row.judge, object: "Service shop", impact: row.impact}) != row.passes {
-			t.Errorf("wrong verdict for %+v", row)
-		}
-	}
-}
-
-func TestABrokenRouteNeedsBothWarnings(t *testing.T) {
-	const warning = "Ingress shop is broken"
-	warns := readSnapshot(t, releasedShop, "phase: Stable", "phase: Stable, warnings: ["+warning+"]")
-	broken := finding{judge: routesWaiting, object: "Ingress shop"}
-	for name, row := range map[string]struct {
-		messages string
-		status   snapshot
-		passes   bool
-	}{
-		"both":            {warning, warns, true},
-		"only Helm":       {warning, readSnapshot(t, releasedShop), false},
-		"only the status": {"", warns, false},
-	} {
-		r := result{messages: row.messages, evidence: map[judge]snapshot{routesWaiting: row.status}}
-		if r.accepts(broken) != row.passes {
-			t.Errorf("wrong verdict if %s warn", name)
-		}
-	}
+	return !slices.ContainsFunc(r.findings, func(f finding) bool { return r.explain(f) == nil })
 }
 
 func TestFaultsAfterThePromotionFailDespiteAWarning(t *testing.T) {

@@ -1,7 +1,7 @@
 // Copyright The Countersign Authors.
 // SPDX-License-Identifier: Apache-2.0
 
-package charts
+package differential
 
 import (
 	"cmp"
@@ -55,10 +55,10 @@ type comparison struct {
 	mayStart bool
 }
 
-// compare makes a change in both namespaces, and fails the test for each finding that is neither accepted nor known.
-func (p *pair) compare(t *testing.T, next change, known knownFailureList) *result {
+// compare makes a change in both namespaces, and fails the test for each finding that is no known difference.
+func (p *pair) compare(t *testing.T, next change) *result {
 	c := &comparison{pair: p, result: result{change: next}}
-	defer c.report(t, known) // also after t.Fatal
+	defer c.report(t) // also after t.Fatal
 	p.state = nil
 	for _, step := range []func(*testing.T){c.prepareNamespaces, c.changeTwin, c.changeOurs, c.judgeResult} {
 		step(t)
@@ -82,21 +82,19 @@ func (p *pair) compare(t *testing.T, next change, known knownFailureList) *resul
 	return &c.result
 }
 
-func (c *comparison) report(t *testing.T, known knownFailureList) {
+func (c *comparison) report(t *testing.T) {
 	t.Logf("%s under the policy %s: approvals: %d, Helm failed: %t", c.change.name, c.chart.policyName(), c.approvalCount, c.helmFailed)
 	if c.skipReason != "" {
 		t.Log(c.skipReason)
 	}
 	for _, f := range c.findings {
-		entry := known.find(f, c.messages)
-		switch {
-		case c.accepts(f):
-			t.Logf("Helm has warned of this difference: %s", f)
-		case entry != nil:
-			t.Logf("known failure: %s\n%s", entry.reason, f)
-		default:
-			t.Error(f)
+		known := c.explain(f)
+		totals(t).addChartFinding(known)
+		if known == nil {
+			t.Errorf("%s\nwarnings in the status: %q", f, c.warningsInStatus(f.judge))
+			continue
 		}
+		t.Logf("known difference %s: %s", known.id, f)
 	}
 	if len(c.findings) > 0 || c.helmFailed {
 		t.Logf("Helm's messages:\n%s", c.messages)

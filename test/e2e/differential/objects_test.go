@@ -1,7 +1,7 @@
 // Copyright The Countersign Authors.
 // SPDX-License-Identifier: Apache-2.0
 
-package charts
+package differential
 
 import (
 	"cmp"
@@ -42,6 +42,9 @@ const (
 	gone          judge = "gone"           // helm uninstall leaves the same objects as in the twin
 	refused       judge = "refused"        // if Helm fails only with Countersign, the error says what to do
 )
+
+// onlyWithCountersign is the detail of a finding about an object that the twin does not have.
+const onlyWithCountersign = "is active, but not in the twin"
 
 // variations are pairs of values that Helm has rendered for the same field, first for the twin and then for Countersign.
 // Examples are two random passwords, or two addresses with the name of the namespace.
@@ -349,7 +352,7 @@ func judgeAfter(twin, ours snapshot, varying variations) (findings []finding) {
 	for _, id := range sets.List(sets.KeySet(want).Union(sets.KeySet(got))) {
 		details := compareFacts("the twin has", want[id], got[id], varying)
 		if want[id] == nil {
-			details = []string{"is active, but not in the twin"}
+			details = []string{onlyWithCountersign}
 		}
 		if len(details) > 0 {
 			findings = append(findings, finding{judge: after, object: id, details: details, impact: assessImpact(want[id], got[id], details)})

@@ -1,7 +1,7 @@
 // Copyright The Countersign Authors.
 // SPDX-License-Identifier: Apache-2.0
 
-package charts
+package differential
 
 import (
 	"fmt"
@@ -22,7 +22,7 @@ type finding struct {
 	impact  impact
 }
 
-// An impact classifies a difference to the twin, and decides whether a warning can make it acceptable.
+// An impact classifies a difference to the twin.
 type impact int
 
 const (
@@ -88,35 +88,15 @@ func (r *result) hasFinding(j judge) bool {
 	return slices.ContainsFunc(r.findings, func(f finding) bool { return f.judge == j })
 }
 
-// accepts reports whether a finding is a deliberate difference of which people are warned. The test cannot tell what a warning
-// says about the object that it names, so Helm's warning only excuses a minor difference in the final state. There are three exceptions:
-//
-//   - A new workload that the team has not added to the Release need not serve yet. Neither need its Service, which can be left
-//     over from a rollback.
-//   - Helm sends no request for a Service that it may not prune, so only the status can name one that the Release still lists.
-//   - What cannot wait for the approval needs a warning from both Helm and the status.
-func (r *result) accepts(f finding) bool {
-	isInStatus := !isUnnamed(f.object, r.warningsInStatus(f.judge))
-	if r.cannotWait(f) {
-		return isInStatus && !f.isSilent(r.messages)
-	}
-	isKeptService := r.change.forgetful && f.judge == after && strings.HasPrefix(f.object, "Service ") && r.plain[f.object] == nil
-	if isKeptService && isInStatus {
-		return true
-	}
-
-	isAboutFinalState := f.judge == after || f.judge == gone
-	if !isAboutFinalState || f.isSilent(r.messages) {
-		return false
-	}
-	isUnlisted := r.change.forgetful && (r.before[f.object] == nil || r.before.isLeftOver(f.object))
-	return f.impact == minor || (f.impact == unavailable && isUnlisted)
-}
-
-// cannotWait is true for a route to a new port, and for an adopted CronJob whose Pods the policy denies with or without a Release.
-func (r *result) cannotWait(f finding) bool {
-	isAdoptedCronJob := r.change.verb == adopt && f.judge == waiting && strings.HasPrefix(f.object, "CronJob ")
-	return f.judge == routesWaiting || isAdoptedCronJob
+// explain returns the known difference that a finding is, or nil.
+func (r *result) explain(f finding) *difference {
+	return findDifference(f, situation{
+		told:           r.messages,
+		status:         r.warningsInStatus(f.judge),
+		isAdoption:     r.change.verb == adopt,
+		forgetsRelease: r.change.forgetful,
+		isNew:          r.before[f.object] == nil || r.before.isLeftOver(f.object),
+	})
 }
 
 // warningsInStatus returns the warnings of all Releases at the moment of a judge's findings.

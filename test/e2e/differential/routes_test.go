@@ -1,7 +1,7 @@
 // Copyright The Countersign Authors.
 // SPDX-License-Identifier: Apache-2.0
 
-package charts
+package differential
 
 import (
 	"cmp"
@@ -19,8 +19,8 @@ import (
 	"github.com/countersign/countersign/cmd/kubectl-countersign/scaffold"
 )
 
-// A backend is the target of a route. Its port is a number or a name.
-type backend struct{ service, port string }
+// A routeBackend is the target of a route. Its port is a number or a name.
+type routeBackend struct{ service, port string }
 
 // judgeRoutes holds if each Ingress and HTTPRoute leads to existing Service ports. It ignores a backend that is also broken in
 // the twin, such as a Service of another chart.
@@ -40,7 +40,7 @@ func judgeRoutes(j judge, twin, ours snapshot) (findings []finding) {
 	return findings
 }
 
-func (s snapshot) hasPort(b backend) bool {
+func (s snapshot) hasPort(b routeBackend) bool {
 	service, exists := s["Service "+b.service].(*corev1.Service)
 	return exists && slices.ContainsFunc(service.Spec.Ports, func(port corev1.ServicePort) bool {
 		return port.Name == b.port || fmt.Sprint(port.Port) == b.port
@@ -48,7 +48,7 @@ func (s snapshot) hasPort(b backend) bool {
 }
 
 // backendsOf is empty for an object that is not a route.
-func backendsOf(object scaffold.Object) []backend {
+func backendsOf(object scaffold.Object) []routeBackend {
 	switch route := object.(type) {
 	case *networkingv1.Ingress:
 		return backendsOfIngress(route)
@@ -58,10 +58,10 @@ func backendsOf(object scaffold.Object) []backend {
 	return nil
 }
 
-func backendsOfIngress(ingress *networkingv1.Ingress) (backends []backend) {
+func backendsOfIngress(ingress *networkingv1.Ingress) (backends []routeBackend) {
 	add := func(b *networkingv1.IngressBackend) {
 		if b != nil && b.Service != nil {
-			backends = append(backends, backend{b.Service.Name, cmp.Or(b.Service.Port.Name, fmt.Sprint(b.Service.Port.Number))})
+			backends = append(backends, routeBackend{b.Service.Name, cmp.Or(b.Service.Port.Name, fmt.Sprint(b.Service.Port.Number))})
 		}
 	}
 	add(ingress.Spec.DefaultBackend)
@@ -73,7 +73,7 @@ func backendsOfIngress(ingress *networkingv1.Ingress) (backends []backend) {
 	return backends
 }
 
-func backendsOfHTTPRoute(object *unstructured.Unstructured) (backends []backend) {
+func backendsOfHTTPRoute(object *unstructured.Unstructured) (backends []routeBackend) {
 	var route struct {
 		Spec struct {
 			Rules []struct {
@@ -92,7 +92,7 @@ func backendsOfHTTPRoute(object *unstructured.Unstructured) (backends []backend)
 			isService := ref.Kind == "" || ref.Kind == "Service"
 			isLocal := ref.Namespace == "" || ref.Namespace == object.GetNamespace()
 			if isService && isLocal {
-				backends = append(backends, backend{ref.Name, ref.Port.String()})
+				backends = append(backends, routeBackend{ref.Name, ref.Port.String()})
 			}
 		}
 	}

@@ -1,7 +1,7 @@
 // Copyright The Countersign Authors.
 // SPDX-License-Identifier: Apache-2.0
 
-package charts
+package differential
 
 import (
 	"crypto/sha256"
@@ -65,14 +65,18 @@ func objectsOf[T scaffold.Object](s snapshot) []T {
 	return all
 }
 
-func (c *chartCluster) takeSnapshot(t *testing.T, namespace string) snapshot {
-	var objects scaffold.Manifests
-	for _, list := range []client.ObjectList{
+func (c *testCluster) takeSnapshot(t *testing.T, namespace string) snapshot {
+	lists := []client.ObjectList{
 		&v1alpha2.ReleaseList{}, &corev1.ServiceList{}, &discoveryv1.EndpointSliceList{}, &corev1.PodList{}, &corev1.ConfigMapList{},
 		&corev1.SecretList{}, &corev1.ServiceAccountList{}, &corev1.PersistentVolumeClaimList{}, &appsv1.DeploymentList{},
 		&appsv1.StatefulSetList{}, &appsv1.DaemonSetList{}, &appsv1.ControllerRevisionList{}, &batchv1.CronJobList{}, &batchv1.JobList{},
-		&policyv1.PodDisruptionBudgetList{}, &networkingv1.IngressList{}, newHTTPRouteList(),
-	} {
+		&policyv1.PodDisruptionBudgetList{}, &networkingv1.IngressList{},
+	}
+	if !c.RunsContainers() { // only charts have routes
+		lists = append(lists, newHTTPRouteList())
+	}
+	var objects scaffold.Manifests
+	for _, list := range lists {
 		framework.Must(t, c.ListCached(namespace, list))
 		utilruntime.Must(meta.EachListItem(list, func(item runtime.Object) error {
 			objects = append(objects, item.(scaffold.Object))

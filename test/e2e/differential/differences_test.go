@@ -1,0 +1,232 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package differential
+
+import (
+	"flag"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/countersign/countersign/test/framework"
+)
+
+// A difference is a way in which an application with a Release cannot behave as on plain Kubernetes. Only an entry of
+// knownDifferences excuses a finding, and only if its warning was really printed. Try to fix a finding before you add one.
+type difference struct {
+	id string
+	// These are published, in Markdown.
+	title, cause, workaround string
+	// warning is a part of what the user's tool must print, and inStatus of what the Release's status must warn of.
+	warning, inStatus string
+	matches           func(finding, situation) bool
+}
+
+// A situation is what a person did before a finding, and what they were told.
+type situation struct {
+	// told is the output of their commands, and status has the warnings of the Release.
+	told, status string
+
+	helmSkipsRelease, rollsBackWithHelm3, releaseSetsReplicas, isRolloutVerb, hookIsNew, isAdoption bool
+	// forgetsRelease is true if a change of the chart calls for a change of the Release, which the team does not make.
+	forgetsRelease bool
+	// isNew is true if the finding's object did not serve before.
+	isNew bool
+}
+
+var knownDifferences = []difference{
+	{
+		id:    "helm-wait",
+		title: "Helm's --wait",
+		cause: "Helm does not wait for a paused Deployment. Helm 4 waits for the Release instead, but only if the Release is in the chart. " +
+			"With Helm 3, or with a Release outside the chart, `--wait` succeeds even if the new version cannot start.",
+		warning: "kubectl rollout status",
+		workaround: "Run `kubectl rollout status` after Helm. For a chart that you cannot edit, you can also use Helm 4 with a wrapper chart. " +
+			"It contains the Release, and has your chart as a dependency.",
+		matches: func(f finding, s situation) bool { return f.object == mustNotStart && s.helmSkipsRelease },
+	},
+	{
+		id:    "helm3-rollback",
+		title: "Rollbacks with Helm 3",
+		cause: "When an upgrade removes a Service or a ServiceAccount, the operator keeps it for the active revision and for a rollback. " +
+			"Helm 3.19 cannot roll back to an object that exists but is missing from its latest revision.",
+		warning: "helm rollback can fail on a kept object",
+		workaround: "Upgrade to the earlier version, or run `kubectl countersign rollback`. " +
+			"If `helm rollback` has already failed, first roll back to the Helm revision before that attempt.",
+		matches: func(f finding, s situation) bool {
+			return f.object == mustWork && s.rollsBackWithHelm3 && f.mentions("with the name")
+		},
+	},
+	{
+		id:    "new-hook",
+		title: "New Helm hooks",
+		cause: "Helm runs a `pre-upgrade` hook before it writes the Release, and waits for it. " +
+			"If one upgrade adds both the hook and its `jobRef`, the hook runs once without approval.",
+		warning: "a new jobRef holds the Job from the next upgrade on",
+		workaround: "Add the `jobRef` with `optional: true` in an earlier release. " +
+			"A policy that [denies unmanaged workloads](../user-guide/workloads.md#enforcement) also prevents the run.",
+		matches: func(f finding, s situation) bool {
+			return f.judge == beforeApproval && s.hookIsNew && strings.HasPrefix(f.object, "Pod hook-")
+		},
+	},
+	{
+		id:    "scale",
+		title: "Scaling a Deployment",
+		cause: "`kubectl scale release` sets `spec.replicas`, which overrides the replicas of the Deployment. " +
+			"Scaling the Deployment then has no effect. It is not denied, because autoscalers use the same request.",
+		warning:    "kubectl scale release",
+		workaround: "Run `kubectl scale release`, or remove `spec.replicas` from the Release.",
+		matches: func(f finding, s situation) bool {
+			isAboutCount := f.onlyMentions("ready endpoints", runningPath, endpointsPath)
+			return (f.judge == settled || f.judge == after) && s.releaseSetsReplicas && isAboutCount
+		},
+	},
+	{
+		id:    "rollout",
+		title: "kubectl rollout restart and pause",
+		cause: "The operator keeps your Deployment paused, so that its template cannot run without approval. " +
+			"kubectl denies these commands for a paused Deployment, without a request that Countersign could respond to.",
+		warning:    "paused",
+		workaround: "Run `kubectl countersign restart` or `kubectl countersign pause`.",
+		matches:    func(f finding, s situation) bool { return f.object == mustWork && s.isRolloutVerb },
+	},
+	{
+		id:    "route-port",
+		title: "Routes to a new port",
+		cause: "A Service gets its new ports at the promotion, but an Ingress or an HTTPRoute changes when you apply it. " +
+			"A route that references the new port number is broken in between.",
+		warning:    "Until then, a route to",
+		inStatus:   "has no port",
+		workaround: "Reference the port by name. Or add the new port in one release, and update the route in the next.",
+		matches:    func(f finding, s situation) bool { return f.judge == routesWaiting && !f.isSilent(s.told) },
+	},
+	{
+		id:    "listed-service",
+		title: "Services that only the Release still lists",
+		cause: "The operator prevents Helm from deleting a listed Service, and Helm then sends no request for it. " +
+			"If an upgrade removes the Service from the chart but not from the Release, it keeps serving.",
+		inStatus:   "keeps serving because spec.services lists it",
+		workaround: "Remove the Service from `spec.services`. The operator deletes it after the promotion.",
+		matches: func(f finding, s situation) bool {
+			isKept := f.judge == after && strings.HasPrefix(f.object, "Service ") && f.onlyMentions(onlyWithCountersign)
+			return isKept && s.forgetsRelease && !isUnnamed(f.object, s.status)
+		},
+	},
+	{
+		id:    "adopted-cronjob",
+		title: "CronJobs during onboarding",
+		cause: "A policy that denies unmanaged workloads also denies the Pods of a CronJob that nobody has approved yet. " +
+			"An existing CronJob therefore misses its runs until the first promotion.",
+		warning:    "starts no Job until the first promotion",
+		inStatus:   "starts no Job until the first promotion",
+		workaround: "Onboard the application when its approvers are available.",
+		matches: func(f finding, s situation) bool {
+			return f.judge == waiting && s.isAdoption && strings.HasPrefix(f.object, "CronJob ") && !f.isSilent(s.told)
+		},
+	},
+}
+
+// findDifference returns the entry that excuses a finding, or nil.
+func findDifference(f finding, s situation) *difference {
+	for i, d := range knownDifferences {
+		if d.matches(f, s) && strings.Contains(s.told, d.warning) && strings.Contains(s.status, d.inStatus) {
+			return &knownDifferences[i]
+		}
+	}
+	return nil
+}
+
+func (f finding) mentions(text string) bool {
+	return strings.Contains(strings.Join(f.details, "\n"), text)
+}
+
+// onlyMentions reports whether each detail begins with one of some texts.
+func (f finding) onlyMentions(prefixes ...string) bool {
+	return !slices.ContainsFunc(f.details, func(detail string) bool {
+		return !slices.ContainsFunc(prefixes, func(prefix string) bool { return strings.HasPrefix(detail, prefix) })
+	})
+}
+
+const differencesPage = "docs/reference/known-differences.md"
+
+var writePage = flag.Bool("write", false, "write "+differencesPage+" from the list of known differences")
+
+func formatDifferences() string {
+	var page strings.Builder
+	page.WriteString(`# Known differences
+
+<!-- Generated from test/e2e/differential/differences_test.go. Do not edit. -->
+
+Until a promotion, your users get what they got before. After it, they get what plain Kubernetes would give them. A command that waits for a rollout succeeds only if the new version has started.
+
+This page lists the exceptions, where Kubernetes, Helm or kubectl leaves no other way. The [differential test](../../test/e2e/differential/doc.go) compares applications with and without Countersign, and accepts no other difference.
+`)
+	for _, d := range knownDifferences {
+		fmt.Fprintf(&page, "\n## %s\n\n%s\n\n", d.title, d.cause)
+		if d.warning != "" {
+			fmt.Fprintf(&page, "- **Warning:** the command prints a message with `%s`.\n", d.warning)
+		}
+		if d.inStatus != "" {
+			fmt.Fprintf(&page, "- **Status:** the Release has a warning with `%s`.\n", d.inStatus)
+		}
+		fmt.Fprintf(&page, "- **Workaround:** %s\n", d.workaround)
+	}
+	return page.String()
+}
+
+func TestThePageListsTheKnownDifferences(t *testing.T) {
+	file := filepath.Join(framework.Root(t), differencesPage)
+	if *writePage {
+		framework.Must(t, os.WriteFile(file, []byte(formatDifferences()), 0o644))
+	}
+	page, err := os.ReadFile(file)
+	framework.Must(t, err)
+	if string(page) != formatDifferences() {
+		t.Errorf("%s is outdated; run: go -C test test ./e2e/differential -run %s -write", differencesPage, t.Name())
+	}
+}
+
+func TestADifferenceNeedsItsSituationAndItsWarnings(t *testing.T) {
+	type example struct {
+		finding
+		situation
+	}
+	examples := map[string]example{
+		"helm-wait":       {finding{judge: exitCodes, object: mustNotStart}, situation{helmSkipsRelease: true}},
+		"helm3-rollback":  {finding{judge: exitCodes, object: mustWork, details: []string{`no Service with the name "www" found`}}, situation{rollsBackWithHelm3: true}},
+		"new-hook":        {finding{judge: beforeApproval, object: "Pod hook-v2-abcde"}, situation{hookIsNew: true}},
+		"scale":           {finding{judge: settled, object: "Service shop", details: []string{"ready endpoints = 1"}}, situation{releaseSetsReplicas: true}},
+		"rollout":         {finding{judge: exitCodes, object: mustWork}, situation{isRolloutVerb: true}},
+		"route-port":      {finding{judge: routesWaiting, object: "Ingress shop"}, situation{}},
+		"listed-service":  {finding{judge: after, object: "Service shop", details: []string{onlyWithCountersign}}, situation{forgetsRelease: true}},
+		"adopted-cronjob": {finding{judge: waiting, object: "CronJob report"}, situation{isAdoption: true}},
+	}
+	for _, d := range knownDifferences {
+		t.Run(d.id, func(t *testing.T) {
+			e := examples[d.id]
+			e.told = e.object + ": " + d.warning
+			e.status = e.object + ": " + d.inStatus
+			if found := findDifference(e.finding, e.situation); found == nil || found.id != d.id {
+				t.Fatalf("the example matches %v", found)
+			}
+
+			silent := e.situation
+			silent.told = e.object + ": another warning"
+			silent.status = silent.told
+			if findDifference(e.finding, silent) != nil {
+				t.Error("it matches without its warning")
+			}
+			if d.id != "route-port" && findDifference(e.finding, situation{told: e.told, status: e.status}) != nil {
+				t.Error("its warning alone is a pass")
+			}
+			lost := finding{judge: lostRequests, object: "Service shop:80", details: []string{"connection refused"}}
+			if findDifference(lost, e.situation) != nil {
+				t.Error("it excuses a lost request")
+			}
+		})
+	}
+}

@@ -1,0 +1,277 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package differential
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/util/sets"
+	"k8s.io/apimachinery/pkg/util/wait"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/countersign/countersign/api/v1alpha2"
+	"github.com/countersign/countersign/test/framework"
+)
+
+// These judges look from outside: at responses, ready endpoints and exit codes. The judges of objects are in objects_test.go.
+const (
+	beforeApproval judge = "1-before-approval" // users get what they got before, and no unapproved Job has run
+	settled        judge = "2-settled"         // each Service gives the twin's responses, from as many ready endpoints
+	lostRequests   judge = "3-lost-requests"   // while only good versions serve, no request fails at a Service that both versions have
+	exitCodes      judge = "4-exit-codes"      // a command that waits succeeds only for a good version, and other commands work
+	availability   judge = "5-available"       // the condition Available follows the ready Pods within availableWithin
+)
+
+const (
+	availableWithin = 30 * time.Second
+	requestInterval = 200 * time.Millisecond
+	// propagationTime is how long a node may route by older endpoints, after the other node has given the new responses.
+	propagationTime = 5 * time.Second
+)
+
+// users call each Service of one namespace all the time, and apply the judges that must hold at every moment.
+type users struct {
+	cluster   *testCluster
+	namespace string
+	report    func(finding)
+
+	mu sync.Mutex
+	// approved has all identities that people have approved so far. allowed has those that may respond, until a time.
+	approved sets.Set[string]
+	allowed  map[string]time.Time
+	// called has the addresses that get requests. required has those that must respond, from a time.
+	called   sets.Set[address]
+	required map[address]time.Time
+	// listed has the Services that each serving version lists, and needed those that any of them lists. workloads has their workloads.
+	listed, needed, workloads sets.Set[string]
+	// isFailing is true while the test makes Pods fail.
+	isFailing bool
+	// healthySince and downSince are zero unless that state lasts.
+	healthySince, downSince time.Time
+	sent                    int
+}
+
+var forever = time.Now().AddDate(1, 0, 0)
+
+func newUsers(cluster *testCluster, namespace string, report func(finding)) *users {
+	return &users{
+		cluster: cluster, namespace: namespace, report: report,
+		approved: sets.New[string](), allowed: map[string]time.Time{}, required: map[address]time.Time{},
+	}
+}
+
+// watch runs until ctx ends.
+func (u *users) watch(ctx context.Context) {
+	var running sync.WaitGroup
+	defer running.Wait()
+	running.Go(func() { wait.UntilWithContext(ctx, func(context.Context) { u.judgeAvailability() }, requestInterval) })
+	if !u.cluster.RunsContainers() {
+		return
+	}
+	wait.UntilWithContext(ctx, func(context.Context) {
+		u.mu.Lock()
+		defer u.mu.Unlock()
+		for target := range u.called {
+			u.sent++
+			running.Go(func() { u.judgeRequest(ctx, target) })
+		}
+		u.judgeReports()
+	}, requestInterval)
+}
+
+// expect names the versions that may serve from now on: one, two during a switch, or none without an application.
+func (u *users) expect(versions ...values) {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	soon := time.Now().Add(propagationTime)
+	for identity, until := range u.allowed {
+		if until.After(soon) {
+			u.allowed[identity] = soon
+		}
+	}
+
+	u.called = sets.New[address]()
+	u.needed = sets.New[string]()
+	workloads := sets.New[string]()
+	for _, v := range versions {
+		for identity := range v.identities() {
+			u.approved.Insert(identity)
+			u.allowed[identity] = forever
+		}
+		u.called = u.called.Union(v.addresses())
+		u.needed.Insert(v.listedServices()...)
+		for _, w := range v.Workloads {
+			workloads.Insert(fmt.Sprint(w.Name, w.InPlace, w.Disabled, w.Unlisted))
+		}
+	}
+	if !workloads.Equal(u.workloads) { // a workload that has yet to start has no healthy Pods
+		u.healthySince = time.Time{}
+	}
+	u.workloads = workloads
+
+	common := u.called
+	u.listed = u.needed
+	for _, v := range versions {
+		common = common.Intersection(v.addresses())
+		u.listed = u.listed.Intersection(sets.New(v.listedServices()...))
+	}
+	required := map[address]time.Time{}
+	for target := range common {
+		required[target] = soon
+		if from, has := u.required[target]; has {
+			required[target] = from
+		}
+	}
+	u.required = required
+}
+
+// expectInstallation lets the first version run. Nothing has to respond yet.
+func (u *users) expectInstallation(v values) { u.expect(v, values{Migration: noMigration}) }
+
+// setFailing suspends the judges that assume good versions, and resumes them.
+func (u *users) setFailing(isFailing bool) {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	u.isFailing = isFailing
+	for target := range u.required {
+		u.required[target] = time.Now().Add(propagationTime)
+	}
+}
+
+// accept stops the findings about an identity that has run without approval.
+func (u *users) accept(identity string) {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	u.approved.Insert(identity)
+}
+
+func (u *users) countRequests() int {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	return u.sent
+}
+
+func (u *users) judgeRequest(ctx context.Context, target address) {
+	start := time.Now()
+	response, err := u.cluster.request(ctx, u.namespace, target)
+	if ctx.Err() != nil {
+		return
+	}
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	if err != nil {
+		from, isRequired := u.required[target]
+		if isRequired && start.After(from) && !u.isFailing {
+			u.report(finding{judge: lostRequests, object: target.String(), details: []string{start.Format(time.StampMilli), err.Error()}})
+		}
+		return
+	}
+	for identity := range strings.SplitSeq(response, " + ") {
+		if start.After(u.allowed[identity]) {
+			detail := fmt.Sprintf("has responded with %q, which is not the approved version", identity)
+			u.report(finding{judge: beforeApproval, object: target.String(), details: []string{detail}})
+		}
+	}
+}
+
+// judgeReports holds if each worker, CronJob and migration that has ever run was approved by then.
+func (u *users) judgeReports() {
+	for pod, identity := range u.cluster.reportsOf(u.namespace) {
+		if !u.approved.Has(identity) {
+			u.approved.Insert(identity) // one finding is enough
+			u.report(finding{judge: beforeApproval, object: "Pod " + pod, details: []string{identity + " has run without approval"}})
+		}
+	}
+}
+
+func (u *users) judgeAvailability() {
+	ready, notReady := u.cluster.countEndpoints(u.namespace)
+	available := u.cluster.availableCondition(u.namespace)
+	u.mu.Lock()
+	defer u.mu.Unlock()
+
+	isHealthy := len(u.listed) > 0 && !u.isFailing && available != nil
+	for name := range u.needed {
+		isHealthy = isHealthy && ready[name] > 0 && notReady[name] == 0
+	}
+	isDown := false
+	for name := range u.listed {
+		isDown = isDown || ready[name] == 0
+	}
+	healthyFor := measure(&u.healthySince, isHealthy)
+	downFor := measure(&u.downSince, isDown && available != nil)
+
+	contradict := func(truth string) {
+		detail := fmt.Sprintf("has Available=%s (%s: %s), but %s", available.Status, available.Reason, available.Message, truth)
+		u.report(finding{judge: availability, object: "Release shop", details: []string{detail}})
+	}
+	if healthyFor > availableWithin && available.Status != metav1.ConditionTrue {
+		contradict("all serving Pods have been healthy for " + availableWithin.String())
+	}
+	if downFor > availableWithin && available.Status != metav1.ConditionFalse {
+		contradict("a listed Service has had no ready Pod for " + availableWithin.String())
+	}
+}
+
+// measure returns how long a state has lasted.
+func measure(since *time.Time, holds bool) time.Duration {
+	if !holds {
+		*since = time.Time{}
+		return 0
+	}
+	if since.IsZero() {
+		*since = time.Now()
+	}
+	return time.Since(*since)
+}
+
+// availableCondition returns nil if there is no Release, or if it has no status yet.
+func (c *testCluster) availableCondition(namespace string) *metav1.Condition {
+	var release v1alpha2.Release
+	if c.Cache.Get(framework.Context(), client.ObjectKey{Namespace: namespace, Name: "shop"}, &release) != nil {
+		return nil
+	}
+	if release.DeletionTimestamp != nil {
+		return nil
+	}
+	return meta.FindStatusCondition(release.Status.Conditions, v1alpha2.ConditionAvailable)
+}
+
+// request calls a Service from a node, over a new connection.
+func (c *testCluster) request(ctx context.Context, namespace string, target address) (string, error) {
+	var service corev1.Service
+	if err := c.Cache.Get(ctx, client.ObjectKey{Namespace: namespace, Name: target.service}, &service); err != nil {
+		return "", err
+	}
+	return c.send(ctx, http.MethodGet, "http://"+net.JoinHostPort(service.Spec.ClusterIP, strconv.Itoa(target.port)))
+}
+
+func (c *testCluster) send(ctx context.Context, method, url string) (string, error) {
+	request, err := http.NewRequestWithContext(ctx, method, url, http.NoBody)
+	if err != nil {
+		return "", err
+	}
+	response, err := c.httpClient.Do(request)
+	if err != nil {
+		return "", err
+	}
+	defer response.Body.Close()
+	body, err := io.ReadAll(response.Body)
+	if err == nil && response.StatusCode != http.StatusOK {
+		err = errors.New(response.Status + ": " + strings.TrimSpace(string(body)))
+	}
+	return string(body), err
+}
