@@ -120,7 +120,8 @@ func (w *DeploymentWebhook) Handle(ctx context.Context, req admission.Request) a
 	}
 	if deployment, ok := sent.(*appsv1.Deployment); ok && !isCreate {
 		if !ptr.Equal(deployment.Spec.Replicas, stored.(*appsv1.Deployment).Spec.Replicas) {
-			response = response.WithWarnings(w.warnIfReplicasAreOverridden(ctx, releaseKey, req.Name, ptr.Deref(deployment.Spec.Replicas, 1))...)
+			replicas := ptr.Deref(deployment.Spec.Replicas, 1)
+			response = response.WithWarnings(w.warnIfReplicasAreOverridden(ctx, releaseKey, req.Name, replicas)...)
 		}
 		if patchesNothing(req, sent, stored) {
 			response = response.WithWarnings(alwaysPausedWarning(req.Name, releaseKey))
@@ -148,7 +149,8 @@ func staysPausedWarning(deployment string, release client.ObjectKey) string {
 // alwaysPausedWarning is for a user who tries to hold a release by pausing a Deployment in spec.workloads.
 func alwaysPausedWarning(deployment string, release client.ObjectKey) string {
 	return fmt.Sprintf("This patch changes nothing. Deployment %s is always paused, which holds no promotion. "+
-		"To hold one, set spec.paused in Release %s, or run: kubectl countersign pause %[2]s -n %s", deployment, release.Name, release.Namespace)
+		"To hold one, set spec.paused in Release %s, or run: kubectl countersign pause %[2]s -n %s",
+		deployment, release.Name, release.Namespace)
 }
 
 // formerReleaseOf returns the deleted Release because of which an object starts no Pods, or an empty string.

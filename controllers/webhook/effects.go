@@ -141,7 +141,8 @@ func (w *Webhook) warnIfSpecIsNotServing(ctx context.Context, r *request) error 
 		warnings = []string{strings.Join(append([]string{sentence}, warnings...), ". ")}
 	}
 	if r.isCreate() && isHelm(r.req) && !approval.NeedsNoApproval(policies) {
-		warnings = append(warnings, "If the application has no Pods yet, --wait in Helm 4 waits for the first approval. Omit it in that case")
+		warnings = append(warnings,
+			"If the application has no Pods yet, --wait in Helm 4 waits for the first approval. Omit it in that case")
 	}
 	r.warnings = append(r.warnings, warnings...)
 	return nil

@@ -208,11 +208,13 @@ func (w *Webhook) warnOfDeniedFormerWorkloads(ctx context.Context, r *request) e
 	defer cancel()
 	for _, ref := range removed {
 		source := &appsv1.Deployment{}
-		if ref.Kind != v1alpha2.Deployment || w.Live.Get(ctx, client.ObjectKey{Namespace: r.new.Namespace, Name: ref.Source}, source) != nil {
+		key := client.ObjectKey{Namespace: r.new.Namespace, Name: ref.Source}
+		if ref.Kind != v1alpha2.Deployment || w.Live.Get(ctx, key, source) != nil {
 			continue
 		}
 		if rules.Judge(&source.Spec.Template.Spec).Denied() {
-			r.warn("Deployment %s stops with the promotion, and its Services lose their Pods, because a policy denies them without a Release. "+
+			r.warn("Deployment %s stops with the promotion, and its Services lose their Pods, "+
+				"because a policy denies them without a Release. "+
 				"If you still need it, keep it in spec.workloads, or ask the platform team for an exception", ref.Source)
 		}
 	}
@@ -279,7 +281,8 @@ func unmanagedWorkloadWarning(req admission.Request, workload *anyWorkload, verd
 	case hookTime != hook.NoHook && !canWait:
 		return fmt.Sprintf("%s is a hook that no Release can hold, so %s. Turn it off, or %s", name, result, ask)
 	case req.Kind.Kind == "Job" && hook.IsOrdinaryJobOfChart(&workload.Metadata):
-		return fmt.Sprintf("%s is new, and waits a few seconds for a Release to name it in spec.prePromotionJobs. Otherwise, %s", name, result)
+		return fmt.Sprintf("%s is new, and waits a few seconds for a Release to name it in spec.prePromotionJobs. Otherwise, %s",
+			name, result)
 	case req.Kind.Kind == "Job":
 		return fmt.Sprintf("%s belongs to no Release, so %s. Name it in a jobRef in spec.prePromotionJobs, or %s. "+
 			"Helm creates hooks before a Release, so a new jobRef holds a hook from the next upgrade on", name, result, ask)

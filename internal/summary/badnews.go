@@ -31,7 +31,8 @@ func BadNews(status *v1alpha2.ReleaseStatus) []string {
 	}
 	stranded := status.Candidate.StrandedServices
 	for _, service := range slices.Sorted(maps.Keys(stranded)) {
-		news = append(news, "Causes an outage of Service "+service+", because Deployment "+stranded[service]+" cannot start without the Release")
+		cause := "Deployment " + stranded[service] + " cannot start without the Release"
+		news = append(news, "Causes an outage of Service "+service+", because "+cause)
 	}
 	return slices.Compact(news)
 }

@@ -212,7 +212,9 @@ func (f *followedRevision) followNewest(st *v1alpha2.ReleaseStatus, content stri
 	var newest v1alpha2.RevisionStatus
 	switch candidate := st.Candidate; {
 	case candidate != nil:
-		newest = v1alpha2.RevisionStatus{RevisionHash: candidate.RevisionHash, RevisionNumber: candidate.RevisionNumber, Version: candidate.Version}
+		newest.RevisionHash = candidate.RevisionHash
+		newest.RevisionNumber = candidate.RevisionNumber
+		newest.Version = candidate.Version
 	case meta.IsStatusConditionTrue(st.Conditions, v1alpha2.ConditionReleased):
 		newest = st.Active.RevisionStatus
 	default: // The newest change is no revision yet, for example because its spec is invalid.
@@ -223,7 +225,9 @@ func (f *followedRevision) followNewest(st *v1alpha2.ReleaseStatus, content stri
 	if f.hash != "" && newest.RevisionHash != f.hash && !isSameApply {
 		return false
 	}
-	f.hash, f.number, f.version = newest.RevisionHash, newest.RevisionNumber, newest.Version
+	f.hash = newest.RevisionHash
+	f.number = newest.RevisionNumber
+	f.version = newest.Version
 	return true
 }
 

@@ -202,6 +202,7 @@ func (r *Reconciler) handleJob(
 		}
 	}
 
+	isStoredOrdinaryJob := isStored && stored[i].IsOrdinary && stored[i].Problem == ""
 	switch state := metadata.Annotations[v1alpha2.HookAnnotation]; {
 	case state == hook.HeldUntilNamed && !hook.IsNamed(refs, metadata.Name):
 		return nil
@@ -209,7 +210,7 @@ func (r *Reconciler) handleJob(
 		return r.completeJob(ctx, metadata)
 	case state == hook.Completed && hasJob(wanted, metadata.Name):
 		return r.countSuccess(ctx, metadata)
-	case isStored && stored[i].IsOrdinary && stored[i].Ran && stored[i].Problem == "" && hook.IsNamed(refs, metadata.Name):
+	case isStoredOrdinaryJob && stored[i].Ran && hook.IsNamed(refs, metadata.Name):
 		return r.completeDelayedJob(ctx, metadata)
 	}
 	return nil

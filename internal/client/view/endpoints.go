@@ -209,7 +209,8 @@ func (c *Checkup) checkEndpoints(namespace string, e Endpoints) {
 
 	approved := e.Revisions[e.Release.Status.Active.Digest]
 	if approved == nil {
-		c.addFinding(GuardEndpoints, StateWarn, "Release %s: its images cannot be verified, because the active revision is not stored", release)
+		c.addFinding(GuardEndpoints, StateWarn,
+			"Release %s: its images cannot be verified, because the active revision is not stored", release)
 		return
 	}
 	if tags := imageref.UnresolvedTags(approved.ResolvedSpec(), approved.Images); len(tags) > 0 {

@@ -33,7 +33,8 @@ func (s *State) servicesMissingFrom(restored *v1alpha2.ActiveStatus) (missing []
 		if ref := world.Find(stored.Spec.Services, func(ref *v1alpha2.ServiceRef) bool { return ref.Name == name }); ref != nil {
 			service.ServiceRef = *ref
 		}
-		if approved := world.Find(stored.Services, func(approved *revision.Service) bool { return approved.Name == name }); approved != nil {
+		approved := world.Find(stored.Services, func(approved *revision.Service) bool { return approved.Name == name })
+		if approved != nil {
 			service.Backend = stored.Workload(approved.Workload).Backend()
 			service.SwitchedPorts = v1alpha2.PortsOf(approved.Ports)
 		}

@@ -67,7 +67,8 @@ func (t *State) isDeletable(svc *world.Service) bool {
 	wasRouted := t.active.PromotedPorts()[svc.Name] != "" || svc.Color != "" || isBeingTakenBack
 	workload := t.in.Spec.Workload(t.in.NewestBackendOf(svc).Workload)
 	isOptional := workload != nil && workload.Optional // Helm deletes a Service before its Deployment.
-	return !wasRouted && (svc.Deletable || isOptional || !isInSpec || !t.in.HasPreview(svc))
+	isRequired := isInSpec && !isOptional && t.in.HasPreview(svc)
+	return !wasRouted && (svc.Deletable || !isRequired)
 }
 
 // showsUninstall reports whether a Service selects the first workload that serves traffic. Even in an uninstall, Flux keeps a Service
