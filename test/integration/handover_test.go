@@ -50,11 +50,15 @@ func (s apiShop) shipWithAPI(t *testing.T, listsAPI func(*unstructured.Unstructu
 	return digest
 }
 
-func TestAServiceReturnsToTheTeamsPodsWithoutAGap(t *testing.T) {
-	for strategy, listsAPI := range map[v1alpha2.Strategy]func(*unstructured.Unstructured){
+func strategiesOfAPI() map[v1alpha2.Strategy]func(*unstructured.Unstructured) {
+	return map[v1alpha2.Strategy]func(*unstructured.Unstructured){
 		v1alpha2.BlueGreen: listsBlueGreen("api"),
 		v1alpha2.InPlace:   listsInPlace("api"),
-	} {
+	}
+}
+
+func TestAServiceReturnsToTheTeamsPodsWithoutAGap(t *testing.T) {
+	for strategy, listsAPI := range strategiesOfAPI() {
 		t.Run(string(strategy), func(t *testing.T) {
 			sharedPool.join(t)
 			s := openAPIShop(t)
@@ -86,20 +90,23 @@ func TestNoReleaseWaitsForTheTeamsPods(t *testing.T) {
 }
 
 func TestARollbackTakesAServiceFromTheTeamsPodsWithoutAGap(t *testing.T) {
-	sharedPool.join(t)
-	s := openAPIShop(t)
-	restored := s.shipWithAPI(t, listsBlueGreen("api"))
-	s.expectEndpointsThroughout(t, "api")
+	for strategy, listsAPI := range strategiesOfAPI() {
+		t.Run(string(strategy), func(t *testing.T) {
+			sharedPool.join(t)
+			s := openAPIShop(t)
+			restored := s.shipWithAPI(t, listsAPI)
+			s.expectEndpointsThroughout(t, "api")
+			s.applyAPI(t, "dev", "v2")
+			s.ship(t, "v2", set("spec.scaleDownDelaySeconds", int64(600)))
+			s.awaitEndpoints(t, "api", "api:v2") // The standby must not serve beside the team's Pods.
 
-	s.applyAPI(t, "dev", "v2")
-	s.ship(t, "v2", set("spec.scaleDownDelaySeconds", int64(600)))
-	s.awaitEndpoints(t, "api", "api:v1", "api:v2")
-
-	s.RequestRollback(t, "dev")
-	s.AwaitActive(t, restored)
-	s.Await(t, "the restored revision routes Service api", func(r *v1alpha2.Release) bool { return r.Status.Active.Routes("api") })
-	s.AwaitRolledBack(t)
-	s.awaitEndpoints(t, "api", "api:v1")
+			s.RequestRollback(t, "dev")
+			s.AwaitActive(t, restored)
+			s.Await(t, "the restored revision routes Service api", func(r *v1alpha2.Release) bool { return r.Status.Active.Routes("api") })
+			s.AwaitRolledBack(t)
+			s.awaitEndpoints(t, "api", "api:v1")
+		})
+	}
 }
 
 func TestPeopleLearnThatTheTeamsPodsCannotStart(t *testing.T) {

@@ -14,34 +14,37 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/countersign/countersign/api/v1alpha2"
+	"github.com/countersign/countersign/internal/revision"
 	"github.com/countersign/countersign/internal/rollout/world"
 )
 
-// readFormerWorkloads reads the sources of the serving workloads that the spec no longer names. After the promotion, such a source has
-// lost its label, so only the replaced revision still has its name. Usually, there is nothing to read.
+// readFormerWorkloads reads the sources of the serving workloads that the next promotion removes, or that the last one has removed.
+// Such a source then has lost its label, so only the replaced revision still has its name. Usually, there is nothing to read.
 func (o *Observer) readFormerWorkloads(ctx context.Context, w *world.World) error {
 	active := w.Release.Status.Active
 	if active == nil {
 		return nil
 	}
-	if err := o.readFormerWorkloadsOf(ctx, w, active.Digest, active.Color); err != nil {
+	isInSpec := func(source string) bool {
+		return slices.ContainsFunc(w.Release.References(), func(ref v1alpha2.WorkloadSpec) bool {
+			return ref.SourceRef() == v1alpha2.ConfigRef{Kind: v1alpha2.Deployment, Name: source}
+		})
+	}
+	if err := o.readFormerWorkloadsOf(ctx, w, w.StoredRevision(active.Digest), active.Color, isInSpec); err != nil {
 		return err
 	}
-	if w.HasPassed(world.HandoverDeadline(active)) {
-		return nil
-	}
-	return o.readFormerWorkloadsOf(ctx, w, active.Replaced, active.Color.Other())
+	isActive := func(source string) bool { return world.HasPromoted(active, source) }
+	return o.readFormerWorkloadsOf(ctx, w, w.StoredRevision(active.Replaced), active.Color.Other(), isActive)
 }
 
-func (o *Observer) readFormerWorkloadsOf(ctx context.Context, w *world.World, digest string, color v1alpha2.Color) error {
-	promoted := w.StoredRevision(digest)
+func (o *Observer) readFormerWorkloadsOf(
+	ctx context.Context, w *world.World, promoted *revision.Stored, color v1alpha2.Color, stays func(source string) bool,
+) error {
 	if promoted == nil {
 		return nil
 	}
 	for _, workload := range promoted.Workloads {
-		isThisSource := func(ref v1alpha2.WorkloadSpec) bool { return ref.SourceRef() == workload.SourceRef() }
-		hasLeft := workload.Source != "" && !slices.ContainsFunc(w.Release.References(), isThisSource)
-		if !hasLeft || !v1alpha2.ServesTraffic(promoted.Routes(), workload.Name) {
+		if workload.Source == "" || stays(workload.Source) || !v1alpha2.ServesTraffic(promoted.Routes(), workload.Name) {
 			continue
 		}
 

@@ -87,7 +87,7 @@ func (s *State) awaitPrevious(verdict health.Verdict) {
 	default:
 		s.pendingRollback = new(s.evidenceOf(verdict))
 		alarm.Advise("The rollback waits, because the previous revision %s. Check its Pods: %s",
-			whyNotReady(s.in, &previous.RevisionStatus), s.in.PodsCommand(previous.Color))
+			s.whyRollbackWaits(&previous.RevisionStatus), s.in.PodsCommand(previous.Color))
 	}
 }
 

@@ -38,7 +38,7 @@ func (s *State) watchPrevious() (previous health.Revision, freshRuns []effect.Ch
 	for i, deployment := range environment {
 		environment[i] = withoutSurplusPods(deployment, s.Replicas(deployment.Slot.Workload), s.hadTraffic)
 	}
-	previous = s.describeForHealth(&s.Previous.RevisionStatus, environment)
+	previous = s.describeForHealth(&s.Previous.RevisionStatus, slices.DeleteFunc(slices.Clone(environment), s.isHandedOver))
 	for _, run := range s.checksForPrevious(environment) {
 		tested := world.TestedBy(run.Check, environment)
 		run.Targets = checklist.Targets(run.Check, tested, 1)
@@ -82,16 +82,20 @@ func withoutSurplusPods(deployment *world.Instance, replicas int32, hadTraffic f
 // reportPrevious sets status.previous.unhealthy.
 func (s *State) reportPrevious(assessment health.Assessment) {
 	previous := s.Previous
+	if previous == nil {
+		return
+	}
+	standby := slices.DeleteFunc(s.in.EnvironmentOf(&previous.RevisionStatus), s.isHandedOver)
+	notReady := whyNotReady(s.in, &previous.RevisionStatus, standby)
+
 	var problem string
 	switch {
-	case previous == nil:
-		return
 	case !s.in.EnvironmentIsUnchanged(previous.RevisionStatus):
 		problem = "Its Deployment was modified or deleted"
 	case len(assessment.Failures) > 0:
 		problem = assessment.Failures[0].Cause
-	case s.RollbackTarget() == nil:
-		problem = "It " + whyNotReady(s.in, &previous.RevisionStatus)
+	case notReady != "":
+		problem = "It " + notReady
 	case len(assessment.Unreachable) > 0:
 		problem = fmt.Sprintf("Check %s gets no response: %s", assessment.Unreachable[0].Name, assessment.Unreachable[0].Message)
 	case assessment.AwaitsResults:

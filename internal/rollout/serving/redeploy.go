@@ -166,7 +166,7 @@ func (s *State) newRedeployment(of *v1alpha2.RevisionStatus, content *revision.R
 func (s *State) rollBackIfPodsAreAvailable(to v1alpha2.RevisionStatus, idle world.Environment, requester string) {
 	s.out.ScaleTo(idle, s.Replicas, "a requested rollback needs these Pods")
 	s.freeCapacityForRollback(idle)
-	if whyNotReady(s.in, &to) != "" || !idle.HasOnlyNewestTemplate() {
+	if s.whyRollbackWaits(&to) != "" || !idle.HasOnlyNewestTemplate() {
 		s.pendingRollback = new(collectEvidence("", s.environment().Pods()))
 		if trouble := s.in.TroubleSuffix(to.Color); trouble != "" {
 			s.reportImpossibleRollback(requester, s.Active.Replaced, "its Pods do not start"+trouble)

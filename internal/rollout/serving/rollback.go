@@ -20,18 +20,19 @@ import (
 //guard:i1
 func (s *State) RollbackTarget() *v1alpha2.RevisionStatus {
 	previous := s.Previous
-	if previous == nil || !s.in.EnvironmentIsUnchanged(previous.RevisionStatus) || whyNotReady(s.in, &previous.RevisionStatus) != "" {
+	if previous == nil || !s.in.EnvironmentIsUnchanged(previous.RevisionStatus) || s.whyRollbackWaits(&previous.RevisionStatus) != "" {
 		return nil
 	}
 	return &previous.RevisionStatus
 }
 
-// whyNotReady is empty once each blue/green workload of a rollback's target has a ready Pod, or wants none. Otherwise it continues the
-// word "it".
-//
-//guard:i1
-func whyNotReady(in *world.World, target *v1alpha2.RevisionStatus) string {
-	environment := in.EnvironmentOf(target)
+// whyRollbackWaits is empty once the target of a rollback can take the traffic. Otherwise it returns a predicate, such as "has no ready Pod".
+func (s *State) whyRollbackWaits(target *v1alpha2.RevisionStatus) string {
+	return whyNotReady(s.in, target, s.in.EnvironmentOf(target))
+}
+
+// whyNotReady is empty if each of some Deployments of a revision has a ready Pod, or wants none.
+func whyNotReady(in *world.World, target *v1alpha2.RevisionStatus, environment world.Environment) string {
 	if pod := environment.Lookalike(); pod != nil {
 		return "shares its labels with Pod " + pod.Name + ", which runs other content"
 	}
@@ -243,7 +244,7 @@ func (s *State) rollBackIfRequested() (started bool) {
 	case s.in.EnvironmentIsUnchanged(to):
 		s.pendingRollback = new(collectEvidence("", s.environment().Pods()))
 		s.out.ReplaceLostPods(to.Color)
-		because := fmt.Sprintf("the previous revision in %s %s", to.Color, whyNotReady(s.in, &to))
+		because := fmt.Sprintf("the previous revision in %s %s", to.Color, s.whyRollbackWaits(&to))
 		s.reportImpossibleRollback(requester, to.Digest, because).
 			Advise("Check its Pods: %s", s.in.PodsCommand(to.Color))
 	case s.Previous.Failed: // the operator does not deploy a failed revision again

@@ -227,6 +227,9 @@ func (s *State) scalePreviousDeployments(idleUse effect.IdleColorUse) {
 	}
 	for _, deployment := range s.in.EnvironmentOf(&previous.RevisionStatus) {
 		replicas := s.LimitIdleReplicas(s.Replicas(deployment.Slot.Workload))
+		if s.isHandedOver(deployment) && !s.mayNeedRollback() && !s.traffic.CanReach(previous.Color) {
+			replicas = 0
+		}
 		if s.mayReplacePreviousPods(idleUse) {
 			needsSuccessor := s.replaceNextPreviousPod(deployment, replicas)
 			if needsSuccessor {

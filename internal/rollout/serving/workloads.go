@@ -27,14 +27,18 @@ import (
 //guard:i4
 func (s *State) awaitsInPlaceBackends(target *v1alpha2.RevisionStatus) (waits bool) {
 	content := s.in.ContentOf(target)
-	for _, service := range s.rollbackServices(target) {
+	handedOver := s.in.HandedOverSlots(s.Active)
+	isRouted := func(service v1alpha2.RoutedService) bool { return s.Active.Routes(service.Name) }
+	returned := slices.DeleteFunc(slices.Clone(target.Services), isRouted)
+	for _, service := range slices.Concat(s.rollbackServices(target), returned) {
 		workload := content.Workload(service.Workload)
 		slot := service.Slot(target.Color)
 		if workload == nil || !slot.IsInPlace() || workload.UsesRecreate() || s.in.HasSlot(&s.Active.RevisionStatus, slot) {
 			continue
 		}
 		backend := s.in.Instance(slot)
-		if backend.Foreign || !s.in.Instance(s.Active.SlotBehind(service.Name)).HasServingPod() {
+		hasPodsToLose := s.in.Instance(s.Active.SlotBehind(service.Name)).HasServingPod() || slices.Contains(handedOver, slot)
+		if backend.Foreign || !hasPodsToLose {
 			continue
 		}
 		if !slices.Contains(s.startedForRollback, slot) {
@@ -66,6 +70,9 @@ func (s *State) nextBackends() []v1alpha2.Slot {
 		for _, service := range sw.To.Services {
 			slots = append(slots, sw.To.SlotBehind(service.Name))
 		}
+		if sw.Reason == v1alpha2.SwitchRollback {
+			slots = append(slots, s.in.HandedOverSlots(s.Active)...)
+		}
 	}
 	return slots
 }
@@ -77,6 +84,17 @@ func (s *State) slotsAwaitingHandover() []v1alpha2.Slot {
 		s.out.WakeBy(s.in.Now.Add(world.PollInterval)) // no watch reports the team's Deployment
 	}
 	return slots
+}
+
+// isHandedOver reports whether the team's own Pods serve in place of a Deployment of the previous revision.
+func (s *State) isHandedOver(deployment *world.Instance) bool {
+	return slices.Contains(s.in.HandedOverSlots(s.Active), deployment.Slot)
+}
+
+// mayNeedRollback reports whether a rollback is requested, or the observation has found a failure that can lead to one.
+func (s *State) mayNeedRollback() bool {
+	isFailing := s.IsObserving() && s.Active.FailureTime != nil && !s.Active.Irreversible
+	return isFailing || s.rollbackRequester() != ""
 }
 
 // formerBackends returns the in-place slots from which the last switch has moved a Service to another workload.

@@ -16,8 +16,9 @@ import (
 //	what happens                   Service api selects  api-blue     the team's Deployment api
 //	the candidate lacks api        api-blue             serves       is paused
 //	the promotion                  app=api              serves       resumes
-//	the team's Pods are available  app=api              serves       serves
-//	the previous revision retires  app=api              has no Pods  serves
+//	the team's Pods are available  app=api              has no Pods  serves
+//	a rollback is due              app=api              starts       serves
+//	the rollback                   api-blue             serves       gets no traffic
 
 // FormerWorkload is a workload that has served traffic and that the spec no longer names, although its source still exists.
 type FormerWorkload struct {
@@ -67,13 +68,27 @@ func (w *World) ReturnsToTeam(active *v1alpha2.ActiveStatus, svc *Service) bool 
 
 // SlotsAwaitingHandover returns the slots of removed workloads whose Pods keep serving, because their team's Pods are still starting.
 // That ends at HandoverDeadline. active can be nil.
-func (w *World) SlotsAwaitingHandover(active *v1alpha2.ActiveStatus) (slots []v1alpha2.Slot) {
+func (w *World) SlotsAwaitingHandover(active *v1alpha2.ActiveStatus) []v1alpha2.Slot {
 	if active == nil || w.HasPassed(HandoverDeadline(active)) {
 		return nil
 	}
+	return w.slotsOfRemoved(active, func(former FormerWorkload) bool { return !w.hasTakenOver(former) })
+}
+
+// HandedOverSlots returns the slots of removed workloads whose team's Pods have taken over. Their Services would reach a standby too, so
+// these slots have Pods only for a rollback. active can be nil.
+func (w *World) HandedOverSlots(active *v1alpha2.ActiveStatus) []v1alpha2.Slot {
+	return w.slotsOfRemoved(active, w.hasTakenOver)
+}
+
+// hasTakenOver stays true if the team's Deployment loses a Pod later, because the promoted Pods have ended by then.
+func (w *World) hasTakenOver(former FormerWorkload) bool {
+	return former.IsAvailable || former.UsesRecreate || w.Instance(former.Slot).Replicas == 0
+}
+
+func (w *World) slotsOfRemoved(active *v1alpha2.ActiveStatus, matches func(FormerWorkload) bool) (slots []v1alpha2.Slot) {
 	for _, former := range w.FormerWorkloads {
-		isStarting := former.WhyStopped == "" && !former.IsAvailable
-		if isStarting && !former.UsesRecreate && !HasPromoted(active, former.Source) {
+		if former.WhyStopped == "" && !HasPromoted(active, former.Source) && matches(former) {
 			slots = append(slots, former.Slot)
 		}
 	}
