@@ -26,7 +26,7 @@ func (s *State) RollbackTarget() *v1alpha2.RevisionStatus {
 	return &previous.RevisionStatus
 }
 
-// whyRollbackWaits is empty once the target of a rollback can take the traffic. Otherwise it returns a predicate, such as "has no ready Pod".
+// whyRollbackWaits is empty once the target of a rollback can take the traffic. Otherwise it is a predicate, such as "has no ready Pod".
 func (s *State) whyRollbackWaits(target *v1alpha2.RevisionStatus) string {
 	return whyNotReady(s.in, target, s.in.EnvironmentOf(target))
 }
