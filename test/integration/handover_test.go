@@ -68,7 +68,7 @@ func TestAServiceReturnsToTheTeamsPodsWithoutAGap(t *testing.T) {
 			// The team's Pods become ready only after the observation, and after the previous revision is due to retire.
 			s.applyAPI(t, "dev", "v2", startsNever)
 			s.ship(t, "v2", set("spec.scaleDownDelaySeconds", int64(0)))
-			s.awaitEndpoints(t, "api", "api:v1", "api:v2")
+			s.awaitEndpoints(t, "api", "api:v1")
 
 			framework.Must(t, s.patch("dev", "deployments/api", `{"spec":{"template":{"metadata":{"annotations":null}}}}`))
 			s.awaitEndpoints(t, "api", "api:v2")
