@@ -73,16 +73,16 @@ func (t *State) takeBackServices() {
 		}
 
 		write := effect.TakeBackService{Seen: svc.Seen(), From: svc.Owner}
-		if svc.Owner != "" {
-			t.epoch = max(t.ownershipEpoch(), svc.Epoch+1)
-			write.Epoch = t.epoch
-		}
 		if isOwn || len(svc.Ports) == 0 {
 			write.Ports = world.PortsWith(approved, svc)
 		}
 		if svc.Unsupported == "" && !world.PortsDiffer(approved, svc) { // Its clients then lose no request.
 			write.Slot = service.Slot(t.active.Color)
 			write.Revision = t.active.Label()
+		}
+		if svc.Owner != "" || write.Slot.Workload != "" { // Admission lets only an unrouted Service begin with epoch 0.
+			t.epoch = max(t.ownershipEpoch(), svc.Epoch+1)
+			write.Epoch = t.epoch
 		}
 		t.takingOwnership = true
 		t.out.DoLater(write)
