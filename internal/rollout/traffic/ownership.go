@@ -76,7 +76,8 @@ func (t *State) takeBackServices() {
 		if isOwn || len(svc.Ports) == 0 {
 			write.Ports = world.PortsWith(approved, svc)
 		}
-		if svc.Unsupported == "" && !world.PortsDiffer(approved, svc) { // Its clients then lose no request.
+		mayRoute := isOwn || svc.Owner == "" // Admission lets only an unrouted Service move between Releases.
+		if mayRoute && svc.Unsupported == "" && !world.PortsDiffer(approved, svc) { // Its clients then lose no request.
 			write.Slot = service.Slot(t.active.Color)
 			write.Revision = t.active.Label()
 		}
