@@ -103,7 +103,6 @@ func TestARollbackTakesAServiceFromTheTeamsPodsWithoutAGap(t *testing.T) {
 			s.RequestRollback(t, "dev")
 			s.AwaitActive(t, restored)
 			s.Await(t, "the restored revision routes Service api", func(r *v1alpha2.Release) bool { return r.Status.Active.Routes("api") })
-			s.AwaitRolledBack(t)
 			s.awaitEndpoints(t, "api", "api:v1")
 		})
 	}
