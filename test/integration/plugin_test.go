@@ -178,7 +178,7 @@ func (p *pluginCommand) waiting(t *testing.T) string {
 	p.says(t, "alice", false, words("approve shop --digest "+digestTwo), "is not the full digest of a chosen candidate")
 	p.says(t, "alice", true, append(words("comment shop"), "-m", "still fine"), "Added the comment to your vote")
 	p.says(t, "alice", true, words("withdraw shop"), "is withdrawn")
-	p.says(t, "alice", false, words("withdraw shop"), "has no vote")
+	p.says(t, "alice", true, words("withdraw shop"), "nothing to withdraw")
 	p.Await(t, "alice's vote is gone", func(r *v1alpha2.Release) bool { return r.Status.Approvals == "0/2" })
 	p.says(t, "alice", true, append(words("approve shop --digest "+digest), "-m", "CHG-481, tested on stage"), "approved")
 	return digest
@@ -220,7 +220,7 @@ func (p *pluginCommand) rolledBack(t *testing.T, first, second string) {
 	})
 	p.says(t, "dev", true, words("status shop"), ": Rolled back", email("dev")+" requested a rollback")
 	p.says(t, "dev", true, words("history shop"), "Rolled back to", email("dev")+" requested")
-	p.says(t, "dev", false, words("rollback shop"), "Older versions need new approvals", "kubectl countersign reinstate shop")
+	p.says(t, "dev", true, words("rollback shop"), "changed nothing", "Older versions need new approvals", "kubectl countersign reinstate shop")
 	p.scene(t, "rolled-back")
 }
 
