@@ -71,6 +71,11 @@ func (s *shop) awaitSelector(t *testing.T, want map[string]string) {
 	})
 }
 
+// unrouted is the selector of a Service that reaches no Pods.
+func unrouted() map[string]string {
+	return map[string]string{v1alpha2.ReleaseLabel: shopName, v1alpha2.ColorLabel: v1alpha2.ColorNone}
+}
+
 // routedTo is the selector of a Service whose manifest selects the label app: shop.
 func routedTo(color string) map[string]string {
 	return map[string]string{"app": "shop", v1alpha2.ReleaseLabel: shopName, v1alpha2.WorkloadLabel: shopName, v1alpha2.ColorLabel: color}
@@ -118,7 +123,7 @@ func TestServiceIsReplaced(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if selector, has, _ := unstructured.NestedMap(created.Object, "spec", "selector"); has {
+		if selector, _, _ := unstructured.NestedStringMap(created.Object, "spec", "selector"); !maps.Equal(selector, unrouted()) {
 			t.Errorf("the new Service selects %v", selector)
 		}
 	}
@@ -132,14 +137,13 @@ func TestServiceIsReplaced(t *testing.T) {
 	})
 	t.Run("sec/820 other ports get no Pods, also after the spec drops the Service", func(t *testing.T) {
 		replace(t, s.serviceWith(t, "side", first("spec.ports", "targetPort", int64(9090))))
-		unrouted := map[string]string{v1alpha2.ReleaseLabel: shopName, v1alpha2.ColorLabel: v1alpha2.ColorNone}
-		s.awaitSelector(t, unrouted)
+		s.awaitSelector(t, unrouted())
 		other := s.serviceInGit(t)
 		other.SetName("other")
 		s.Apply(t, "bot", other)
 		s.Apply(t, "bot", s.manifest(t, "v1", set("spec.services", []any{fieldsOf{"name": "other"}})))
 		s.AwaitTested(t)
-		s.awaitSelector(t, unrouted)
+		s.awaitSelector(t, unrouted())
 	})
 	t.Run("sec/820 an owner is refused", func(t *testing.T) {
 		s.remove(t, "bot", "services", shopName)
@@ -345,7 +349,7 @@ func TestServiceIsReplacedWithoutItsRelease(t *testing.T) {
 	t.Run("sec/820 the new Service selects nothing", func(t *testing.T) {
 		for range 2 {
 			s.Apply(t, "bot", s.serviceWith(t, "side", first("spec.ports", "targetPort", int64(9090))))
-			s.awaitSelector(t, nil)
+			s.awaitSelector(t, unrouted())
 		}
 	})
 	t.Run("sec/820 the return approves no other ports", func(t *testing.T) {
@@ -353,7 +357,7 @@ func TestServiceIsReplacedWithoutItsRelease(t *testing.T) {
 		s.Await(t, "the status names the Service", func(r *v1alpha2.Release) bool {
 			return strings.Contains(framework.Describe(r), "unapproved ports")
 		})
-		s.awaitSelector(t, map[string]string{v1alpha2.ReleaseLabel: shopName, v1alpha2.ColorLabel: v1alpha2.ColorNone})
+		s.awaitSelector(t, unrouted())
 	})
 	t.Run("sec/825 the next candidate changes these ports, and the bot is their author", func(t *testing.T) {
 		s.Apply(t, "dev", s.manifest(t, "v2", both))
