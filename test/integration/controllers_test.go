@@ -16,8 +16,9 @@ import (
 )
 
 // meshPatch adds what Istio adds to a Pod: a sidecar, a label, and a volume with all labels and annotations.
+// Like Istio, it skips a Pod that opts out.
 // The values are maps, because the API server of Kubernetes 1.34 fails on typed objects in a list.
-const meshPatch = `[
+const meshPatch = `object.metadata.?labels[?"sidecar.istio.io/inject"].orValue("") == "false" ? [] : [
 JSONPatch{op: "add", path: "/spec/initContainers", value: [{"name": "proxy", "image": "registry/proxy:v1", "restartPolicy": "Always"}]},
 JSONPatch{op: "add", path: "/metadata/labels/security.istio.io~1tlsMode", value: "istio"},
 JSONPatch{op: "add", path: "/spec/volumes/-", value: {"name": dyn("podinfo"), "downwardAPI": dyn({"items": [
