@@ -76,14 +76,15 @@ func (t *State) takeBackServices() {
 		if isOwn || len(svc.Ports) == 0 {
 			write.Ports = world.PortsWith(approved, svc)
 		}
-		mayRoute := isOwn || svc.Owner == "" // Admission lets only an unrouted Service move between Releases.
-		if mayRoute && svc.Unsupported == "" && !world.PortsDiffer(approved, svc) { // Its clients then lose no request.
-			write.Slot = service.Slot(t.active.Color)
-			write.Revision = t.active.Label()
-		}
-		if svc.Owner != "" || write.Slot.Workload != "" { // Admission lets only an unrouted Service begin with epoch 0.
+		switch {
+		case svc.Owner != "":
 			t.epoch = max(t.ownershipEpoch(), svc.Epoch+1)
 			write.Epoch = t.epoch
+		case service.Workload != "" && svc.Unsupported == "" && !world.PortsDiffer(approved, svc):
+			// The Service follows the rollback's commit in one write, so that its clients lose no request.
+			write.Slot = service.Slot(t.active.Color)
+			write.Revision = t.active.Label()
+			write.Epoch = t.active.Epoch
 		}
 		t.takingOwnership = true
 		t.out.DoLater(write)
