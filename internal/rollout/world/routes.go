@@ -104,10 +104,12 @@ func (w *World) HasPresentWorkload(service string) bool {
 	if svc.backendAmong(w.Spec.Contents()).Workload != "" {
 		return true
 	}
-	if active := w.Release.Status.Active; active.Routes(service) {
+	active := w.Release.Status.Active
+	if active.Routes(service) {
 		return w.Spec.Workload(active.SlotBehind(service).Workload) != nil
 	}
-	return svc.Exists && len(svc.Manifest.Selector) == 0 && !w.Spec.IsAbsent(svc.Workload)
+	wasDisabled := active.Reserves(service) && svc.Unrouted && svc.Epoch > 0 // A Service that was never routed has no epoch.
+	return svc.Exists && len(svc.Manifest.Selector) == 0 && !w.Spec.IsAbsent(svc.Workload) && !wasDisabled
 }
 
 // ManifestPorts returns the ports in the Service's latest manifest.
