@@ -12,6 +12,7 @@ import (
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/countersign/countersign/api/v1alpha2"
@@ -144,9 +145,16 @@ func (o *oracle) takesServiceBack(rel *v1alpha2.Release, deployment key, content
 	target := rel.Status.RollbackTarget()
 	isNew := o.everOffered[activeIn(rel)].parts[deployment] == "" && o.everOffered[target].parts[deployment] == content
 	return isNew && slices.ContainsFunc(o.sim.backendServices(), func(service string) bool {
-		isBackend := deployment == partKey(kindDeployment, o.everOffered[target].backendOf(service))
-		return isBackend && o.everOffered[activeIn(rel)].backendOf(service) != ""
+		backend := o.everOffered[target].backendOf(service)
+		hasPodsToLose := o.everOffered[activeIn(rel)].backendOf(service) != "" || o.isRunByTeam(backend)
+		return deployment == partKey(kindDeployment, backend) && hasPodsToLose
 	})
+}
+
+// isRunByTeam reports whether the Deployment of a workload has left the Release, and still exists.
+func (o *oracle) isRunByTeam(workload string) bool {
+	source := o.sim.server.get(key{kindDeployment, types.NamespacedName{Namespace: namespace, Name: workload}})
+	return source != nil && !labelled(source)
 }
 
 // startsForRollback reports whether a write starts a worker before the switch of a rollback, which I19 allows if it takes over a Service.
