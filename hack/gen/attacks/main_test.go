@@ -16,7 +16,7 @@ import (
 func TestIDs(t *testing.T) {
 	for text, want := range map[string][]string{
 		"TestX/sec/12_sec/13_refused": {"sec/12", "sec/13"}, "sec/12 sec/12": {"sec/12"}, `"sec/123 D20"`: {"D20", "sec/123"},
-		"sec/1234": nil, "sec/1": nil, "D12: in words": nil, "D123 a": nil,
+		"sec/1234": {"sec/1234"}, "sec/12345": nil, "sec/1": nil, "D12: in words": nil, "D123 a": nil,
 	} {
 		if got := idsIn(text); !slices.Equal(got, want) {
 			t.Errorf("the IDs in %q are %v, want %v", text, got, want)
