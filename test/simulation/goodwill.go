@@ -194,6 +194,9 @@ func (s *sim) followAdvice() {
 	if server >= 0 && strings.Contains(stalled.Message, "Apply it with a selector") {
 		s.applySelector(dave, serverApps[server])
 	}
+	if strings.Contains(stalled.Message, "selects the blue/green workload "+releaseName) {
+		s.applySelector(dave, "shop")
+	}
 	for _, d := range s.deployments() {
 		app := d.Spec.Template.Labels["app"]
 		switch {
