@@ -151,13 +151,6 @@ func (u *users) setFailing(isFailing bool) {
 	}
 }
 
-// accept stops the findings about an identity that has run without approval.
-func (u *users) accept(identity string) {
-	u.mu.Lock()
-	defer u.mu.Unlock()
-	u.approved.Insert(identity)
-}
-
 func (u *users) countRequests() int {
 	u.mu.Lock()
 	defer u.mu.Unlock()
