@@ -66,7 +66,7 @@ var knownDifferences = []difference{
 		title: "New Helm hooks",
 		cause: "Helm runs a `pre-upgrade` hook before it writes the Release, and waits for it. " +
 			"If one upgrade adds both the hook and its `jobRef`, the hook runs once without approval.",
-		warning: "a new jobRef holds the Job from the next upgrade on",
+		warning: "a new jobRef holds a hook from the next upgrade on",
 		workaround: "Add the `jobRef` with `optional: true` in an earlier release. " +
 			"A policy that [denies unmanaged workloads](../user-guide/workloads.md#enforcement) also prevents the run.",
 		matches: func(f finding, s situation) bool {
