@@ -582,6 +582,9 @@ func (r *run) reinstall(a action) {
 		r.mustSucceed(r.kubectl("delete", "release", "shop", "--ignore-not-found"))
 	}
 	r.await(situation{}, func(_, ours snapshot) []finding { return findRunning(ours) })
+	if r.adopted { // Without a Release, a new Service reaches terminating Pods until others are ready, as on plain Kubernetes.
+		r.mustSucceed(r.kubectl("wait", "pods", "--for=delete", "--field-selector=status.phase=Running", "--timeout="+patience.String()))
+	}
 
 	r.written = nil
 	r.isStopped = false
