@@ -343,8 +343,14 @@ func (o *oracle) automatic(actor string, a *v1alpha2.ActiveStatus, sw *v1alpha2.
 	if version, _ := number(d.ResourceVersion); o.excused(actor, o.podsAt, kindPod) || o.excused(actor, version, kindDeployment) {
 		return
 	}
-	for workload := range inOrder(o.offered[sw.To.Digest].blueGreen) {
-		if o.readyPods(workload, sw.To.Color) == 0 && !o.readZeroFor(actor, workload) {
+	target := o.offered[sw.To.Digest]
+	restoresBackend := slices.ContainsFunc(sw.To.Services, func(service v1alpha2.RoutedService) bool {
+		backend := target.backendOf(service.Name)
+		return backend != "" && (target.blueGreen[backend] == "" || o.readyPods(backend, sw.To.Color) > 0)
+	})
+	for workload := range inOrder(target.blueGreen) {
+		mayNeedRollback := restoresBackend && o.readyPods(workload, a.Color) == 0
+		if o.readyPods(workload, sw.To.Color) == 0 && !o.readZeroFor(actor, workload) && !mayNeedRollback {
 			o.sim.violate("I11", "epoch %d rolls back to %s, which has no ready Pod", sw.Epoch, nameInColor(workload, sw.To.Color))
 		}
 	}
