@@ -17,6 +17,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha2"
 	"github.com/countersign/countersign/internal/approval"
+	"github.com/countersign/countersign/internal/rollout/health"
 	"github.com/countersign/countersign/internal/rollout/world"
 )
 
@@ -210,6 +211,95 @@ func TestThreeBlueGreenWorkloads(t *testing.T) {
 			w.run()
 			w.wantsStalled(v1alpha2.ReasonInvalidSpec, "set strategy: InPlace in spec.workloads[name=api]")
 			w.wantsDeployments("shop-blue=3")
+		},
+	})
+}
+
+// The readiness probe of shop calls Service api, so the Pods of both colors are unready while the new api has the traffic.
+func TestARollbackWaitsForNoPodThatNeedsIt(t *testing.T) {
+	breakFrontends := func(w *model) {
+		w.colors[blue].missing = 3
+		w.colors[green].missing = 3
+	}
+	wantsRollback := func(w *model) {
+		w.t.Helper()
+		w.wantsBackend("shop", "shop", blue)
+		w.wantsServing(blue, "api")
+		if epoch := w.rel.Status.Epoch; epoch != 3 {
+			w.t.Errorf("the epoch is %d, want 3", epoch)
+		}
+	}
+	scenarios(t, map[string]func(*testing.T){
+		"I4 on request": func(t *testing.T) {
+			w := secondObserved(t, withAPI)
+			breakFrontends(w)
+			w.askRollback("olga")
+			w.run()
+			wantsRollback(w)
+			w.colors[blue].missing = 0
+			w.run()
+			w.wantsSettled()
+			w.wants(v1alpha2.PhaseRolledBack)
+		},
+		"I11 automatically, once a shared cause has had its time": func(t *testing.T) {
+			w := secondObserved(t, withAPI)
+			breakFrontends(w)
+			w.run()
+			w.wantsStalled(v1alpha2.ReasonRollbackDelayed, "the cause may be shared")
+			w.pass(health.SharedFailureLimit)
+			wantsRollback(w)
+		},
+		"the frontend crashes": func(t *testing.T) {
+			w := secondObserved(t, withAPI)
+			breakFrontends(w)
+			w.colors[blue].crashes = 3
+			w.askRollback("olga")
+			w.run()
+			wantsRollback(w)
+		},
+		"the target is cold": func(t *testing.T) {
+			w := secondObserved(t, withAPI)
+			w.pass(2 * time.Hour)
+			breakFrontends(w)
+			w.colors[blue].staysBroken = true
+			w.colors[blue].starting = w.now
+			w.askRollback("olga")
+			w.run()
+			wantsRollback(w)
+		},
+		"the backend is updated in place": func(t *testing.T) {
+			w := stable(t, withInPlaceAPI)
+			w.editWorkload("api", "v2")
+			w.release("v2")
+			breakFrontends(w)
+			w.askRollback("olga")
+			w.run()
+			w.wantsBackend("shop", "shop", blue)
+		},
+		"I4 it waits while the active frontend serves": func(t *testing.T) {
+			w := secondObserved(t, withAPI)
+			breakFrontends(w)
+			w.colors[green].missing = 2
+			w.askRollback("olga")
+			w.pass(5 * time.Minute)
+			w.wantsServing(green, "shop", "api")
+		},
+		"it waits for a frontend that has not started": func(t *testing.T) {
+			w := secondObserved(t, withAPI)
+			breakFrontends(w)
+			w.colors[blue].waiting = true
+			w.askRollback("olga")
+			w.run()
+			w.wantsServing(green, "api")
+		},
+		"it waits if no workload of the target is ready": func(t *testing.T) {
+			w := secondObserved(t, withAPI)
+			breakFrontends(w)
+			w.in(slotIn("api", blue)).missing = 2
+			w.in(slotIn("api", green)).missing = 2
+			w.askRollback("olga")
+			w.run()
+			w.wantsBackend("api", "api", green)
 		},
 	})
 }

@@ -55,7 +55,7 @@ func (s *State) trafficHasLeftAdoptedPods() bool {
 		if s.RollbackTarget() == nil || !s.mayMoveConnections() {
 			return false
 		}
-		if due := s.timeToMoveConnections(); !s.in.HasPassed(due) {
+		if due := s.timeToMoveConnections(s.in.EnvironmentOf(&s.Previous.RevisionStatus)...); !s.in.HasPassed(due) {
 			s.out.WakeBy(due)
 			return false
 		}

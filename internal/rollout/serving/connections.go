@@ -52,10 +52,10 @@ func (s *State) endOfSwitch() time.Time {
 	return s.Active.StartTime.Add(world.Seconds(overlap))
 }
 
-// timeToMoveConnections is when the first Pod may terminate that had the traffic before the last promotion.
-func (s *State) timeToMoveConnections() time.Time {
+// timeToMoveConnections is when the first Pod of some Deployments may terminate that had the traffic before the last promotion.
+func (s *State) timeToMoveConnections(deployments ...*world.Instance) time.Time {
 	switch {
-	case s.Active.Irreversible || s.previousIsBroken():
+	case s.Active.Irreversible || s.previousIsBroken(deployments...):
 		return s.endOfAbortDelay(s.Active.StartTime.Time)
 	case s.observedTimeIsComplete():
 		return s.endOfSwitch()
@@ -67,11 +67,15 @@ func (s *State) observedTimeIsComplete() bool {
 	return s.Active.ObservedSeconds >= s.Active.ObservationSeconds
 }
 
-// previousIsBroken reports whether the previous revision has failed since its first check. Its clients then need the fix urgently.
-func (s *State) previousIsBroken() bool {
+// previousIsBroken reports whether the previous revision had failed, or one of some of its Deployments has failed since its first check.
+// Their clients then need the fix urgently. The other Deployments stay warm, because the active revision can be the cause.
+func (s *State) previousIsBroken(deployments ...*world.Instance) bool {
 	since := s.Active.Health.PreviousFailureTime
 	failsSinceSwitch := since != nil && since.Sub(s.Active.StartTime.Time) <= world.Seconds(watchPeriod)
-	return s.Previous != nil && (s.Previous.Failed || failsSinceSwitch)
+	isFailing := func(deployment *world.Instance) bool {
+		return slices.ContainsFunc(s.previousFailures, func(failure health.Failure) bool { return failure.Slot == deployment.Slot })
+	}
+	return s.Previous != nil && (s.Previous.Failed || (failsSinceSwitch && slices.ContainsFunc(deployments, isFailing)))
 }
 
 func (s *State) teamKeepsPreviousPods() bool {
@@ -139,7 +143,7 @@ func (s *State) mayReplacePreviousPods(idleUse effect.IdleColorUse) bool {
 //
 //guard:i2
 func (s *State) replaceNextPreviousPod(deployment *world.Instance, replicas int32) (needsSuccessor bool) {
-	if due := s.timeToMoveConnections(); !s.in.HasPassed(due) {
+	if due := s.timeToMoveConnections(deployment); !s.in.HasPassed(due) {
 		s.out.WakeBy(due)
 		return false
 	}
@@ -159,7 +163,7 @@ func (s *State) replaceNextPreviousPod(deployment *world.Instance, replicas int3
 	}
 
 	problem := s.whySuccessorsFail(deployment, successors)
-	if expendable := s.expendablePods(old, problem != nil); len(expendable) > 0 {
+	if expendable := s.expendablePods(deployment, old, problem != nil); len(expendable) > 0 {
 		for _, pod := range expendable {
 			s.out.Delete(effect.Pod, pod.Name, pod.UID, movesConnections)
 		}
@@ -197,7 +201,7 @@ func (s *State) replaceNextPreviousPod(deployment *world.Instance, replicas int3
 // clients get errors. The others go once the observation waits only for them, unless successors are about to replace them.
 //
 //guard:i2
-func (s *State) expendablePods(old []world.Pod, successorsFail bool) []world.Pod {
+func (s *State) expendablePods(deployment *world.Instance, old []world.Pod, successorsFail bool) []world.Pod {
 	cannotKeepStandby := successorsFail || s.Active.Shortage != nil
 	if since := s.Active.ObservedTime; since != nil && s.observedTimeIsComplete() {
 		deadline := since.Add(world.Seconds(s.Active.ProgressDeadlineSeconds))
@@ -207,7 +211,7 @@ func (s *State) expendablePods(old []world.Pod, successorsFail bool) []world.Pod
 	switch {
 	case !s.Health.IsHealthy():
 		return nil
-	case s.previousIsBroken(), cannotKeepStandby && s.observedTimeIsComplete():
+	case s.previousIsBroken(deployment), cannotKeepStandby && s.observedTimeIsComplete():
 		return old
 	}
 	return slices.DeleteFunc(slices.Clone(old), func(pod world.Pod) bool { return pod.Ready })

@@ -11,6 +11,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha2"
 	"github.com/countersign/countersign/internal/rollout/effect"
+	"github.com/countersign/countersign/internal/rollout/health"
 	. "github.com/countersign/countersign/internal/rollout/internal/stagetest"
 	"github.com/countersign/countersign/internal/rollout/world"
 )
@@ -48,7 +49,12 @@ func TestReplacingThePreviousPods(t *testing.T) {
 		return func(p *Case) { p.Status.Active.StartTime = *Ago(secondsAgo) }
 	}
 	successor := func(change func(*world.Pod)) func(*Case) { return func(p *Case) { change(&p.Green.Pods[3]) } }
-	step := func(p *Case, s *State) { s.scalePreviousDeployments(idleUseOf(p)) }
+	stepIfFails := func(workload string) func(*Case, *State) {
+		return func(p *Case, s *State) {
+			s.previousFailures = []health.Failure{{Slot: v1alpha2.Slot{Kind: v1alpha2.Deployment, Workload: workload, Color: v1alpha2.Green}}}
+			s.scalePreviousDeployments(idleUseOf(p))
+		}
+	}
 	const (
 		grows      = "Scale(green 4)"
 		shrinks    = "Scale(green 3)"
@@ -59,7 +65,12 @@ func TestReplacingThePreviousPods(t *testing.T) {
 	previousFailsFor := func(seconds time.Duration) func(*Case) {
 		return func(p *Case) { p.Status.Active.Health.PreviousFailureTime = Ago(seconds) }
 	}
-	tables.Step(t, All(WithPrevious, Observed, counted(0), ActiveStored, switched(100), greenHas("ABC")), step, []Row{
+	base := All(WithPrevious, Observed, counted(0), ActiveStored, switched(100), greenHas("ABC"))
+	tables.Step(t, base, stepIfFails("api"), []Row{
+		{"another workload has failed since the switch", All(switched(10), previousFailsFor(10)), "wake 50s"},
+		{"that takes no Pod without a successor", previousFailsFor(100), grows},
+	})
+	tables.Step(t, base, stepIfFails("shop"), []Row{
 		{"the first minute", switched(50), "wake 10s"},
 		{"the minute begins after the overlap", func(p *Case) { p.Status.Active.OverlapSeconds = 60 }, "wake 20s"},
 		{"the first successor", AsIs, grows},

@@ -106,6 +106,7 @@ func (s *State) judgeRevisions() health.Verdict {
 	// The previous revision is first, because a Job that failed during its outage has to run again.
 	ofPrevious := health.Assess(s.in, previous, active)
 	s.Active.Health = health.TrackPrevious(s.in, s.Active.Health, ofPrevious)
+	s.previousFailures = ofPrevious.Failures
 	s.reportPrevious(ofPrevious)
 	active.Checks = append(active.Checks, s.runJobChecks(active.Checks)...)
 

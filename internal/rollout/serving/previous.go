@@ -85,8 +85,7 @@ func (s *State) reportPrevious(assessment health.Assessment) {
 	if previous == nil {
 		return
 	}
-	standby := slices.DeleteFunc(s.in.EnvironmentOf(&previous.RevisionStatus), s.isHandedOver)
-	notReady := whyNotReady(s.in, &previous.RevisionStatus, standby)
+	notReady := whyNotReady(s.in, &previous.RevisionStatus, s.isHandedOver)
 
 	var problem string
 	switch {

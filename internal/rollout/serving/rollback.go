@@ -10,6 +10,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha2"
 	"github.com/countersign/countersign/internal/rollout/effect"
+	"github.com/countersign/countersign/internal/rollout/inplace"
 	"github.com/countersign/countersign/internal/rollout/internal/text"
 	"github.com/countersign/countersign/internal/rollout/world"
 	"github.com/countersign/countersign/internal/text/wording"
@@ -27,23 +28,65 @@ func (s *State) RollbackTarget() *v1alpha2.RevisionStatus {
 }
 
 // whyRollbackWaits is empty once the target of a rollback can take the traffic. Otherwise it is a predicate, such as "has no ready Pod".
+//
+// The Pods of the target call the active backends until the switch. If their readiness depends on those, they need the rollback.
 func (s *State) whyRollbackWaits(target *v1alpha2.RevisionStatus) string {
-	return whyNotReady(s.in, target, s.in.EnvironmentOf(target))
+	isReady := func(deployment *world.Instance) bool { return hasReadyPod(target, deployment) }
+	restoresBackend := s.in.EnvironmentOf(target).Any(isReady) || s.changesInPlaceBackend(target)
+	return whyNotReady(s.in, target, func(deployment *world.Instance) bool {
+		return restoresBackend && s.isDownInBothRevisions(target, deployment)
+	})
 }
 
-// whyNotReady is empty if each of some Deployments of a revision has a ready Pod, or wants none.
-func whyNotReady(in *world.World, target *v1alpha2.RevisionStatus, environment world.Environment) string {
+// whyNotReady is empty if each Deployment of a revision has a ready Pod, wants none, or is exempt.
+func whyNotReady(in *world.World, target *v1alpha2.RevisionStatus, isExempt func(*world.Instance) bool) string {
+	environment := in.EnvironmentOf(target)
 	if pod := environment.Lookalike(); pod != nil {
 		return "shares its labels with Pod " + pod.Name + ", which runs other content"
 	}
-	wouldServe := func(pod world.Pod) bool { return pod.IsServing() && pod.RevisionHash == target.Label() }
 	for _, deployment := range environment {
-		hasReadyPod := deployment.Ready > 0 && slices.ContainsFunc(deployment.Pods, wouldServe)
-		if !hasReadyPod && !in.WantsNoPods(deployment.Slot.Workload) {
+		if !hasReadyPod(target, deployment) && !in.WantsNoPods(deployment.Slot.Workload) && !isExempt(deployment) {
 			return "has no ready Pod" + workloadSuffix(environment, deployment)
 		}
 	}
 	return ""
+}
+
+func hasReadyPod(of *v1alpha2.RevisionStatus, deployment *world.Instance) bool {
+	wouldServe := func(pod world.Pod) bool { return pod.IsServing() && pod.RevisionHash == of.Label() }
+	return deployment.Ready > 0 && slices.ContainsFunc(deployment.Pods, wouldServe)
+}
+
+// changesInPlaceBackend reports whether a rollback gives other content to an in-place workload behind a Service. That follows the switch.
+func (s *State) changesInPlaceBackend(target *v1alpha2.RevisionStatus) bool {
+	content := s.in.ContentOf(target)
+	return slices.ContainsFunc(target.Services, func(service v1alpha2.RoutedService) bool {
+		workload := content.Workload(service.Workload)
+		slot := service.Slot(target.Color)
+		return workload != nil && slot.IsInPlace() && s.in.Instance(slot).RevisionHash != inplace.ContentHash(content, workload)
+	})
+}
+
+// isDownInBothRevisions reports whether an unready Deployment of a rollback's target has started, and its Services have no Pods to lose.
+// If the active revision lacks the workload, a Pod must have failed, because the other restored workloads may call it.
+func (s *State) isDownInBothRevisions(target *v1alpha2.RevisionStatus, deployment *world.Instance) bool {
+	if s.Active == nil || s.isHandedOver(deployment) {
+		return false
+	}
+	isRouted := false
+	for _, service := range s.rollbackServices(target) {
+		if service.Slot(target.Color) != deployment.Slot {
+			continue
+		}
+		if s.in.Instance(s.Active.SlotBehind(service.Name)).HasServingPod() {
+			return false
+		}
+		isRouted = true
+	}
+	return slices.ContainsFunc(deployment.CurrentPods(), func(pod world.Pod) bool {
+		isStarting := !pod.StartTime.IsZero() && pod.Trouble == ""
+		return pod.RevisionHash == target.Label() && (pod.HasFailed() || (isRouted && isStarting))
+	})
 }
 
 // workloadSuffix names a workload in a message, if its environment has several.

@@ -93,6 +93,8 @@ type State struct {
 
 	// passedImages is the next status.passedImages.
 	passedImages map[string]v1alpha2.PassedImage
+	// previousFailures are the failures of the previous revision during the observation.
+	previousFailures []health.Failure
 	// pendingRollback is set while a rollback waits for the Pods of its target. It has no message if the rollback was requested.
 	pendingRollback *v1alpha2.RollbackEvidence
 	// startedForRollback are the in-place workloads that a rollback waits for.
