@@ -301,6 +301,28 @@ func TestARollbackWaitsForNoPodThatNeedsIt(t *testing.T) {
 			w.run()
 			w.wantsBackend("api", "api", green)
 		},
+		"the advice for a rollback that waits releases a fix": func(t *testing.T) {
+			w := secondObserved(t)
+			breakFrontends(w)
+			w.colors[blue].staysBroken = true
+			w.colors[green].staysBroken = true
+			w.askRollback("olga")
+			w.pass(health.SharedFailureLimit + time.Minute)
+			w.wantsStalled(v1alpha2.ReasonRollbackImpossible, v1alpha2.RollbackAnnotation+"-")
+			delete(w.rel.Annotations, v1alpha2.RollbackAnnotation)
+			w.pass(time.Second)
+			request := w.rel.Status.Active.EndObservationRequest()
+			w.wantsStalled(v1alpha2.ReasonRollbackImpossible, v1alpha2.EndObservationAnnotation+"="+request)
+
+			w.edit("v3")
+			w.run()
+			w.ask(v1alpha2.EndObservationAnnotation, request, "bob")
+			w.run()
+			w.colors[blue].staysBroken = false
+			w.colors[blue].missing = 0
+			w.promoteSpec()
+			w.wantsServing(blue, "shop")
+		},
 	})
 }
 

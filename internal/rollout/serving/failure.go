@@ -87,7 +87,9 @@ func (s *State) awaitPrevious(verdict health.Verdict) {
 	default:
 		s.pendingRollback = new(s.evidenceOf(verdict))
 		alarm.Advise("The rollback waits, because the previous revision %s. Check its Pods: %s",
-			s.whyRollbackWaits(&previous.RevisionStatus), s.in.PodsCommand(previous.Color))
+			s.whyRollbackWaits(&previous.RevisionStatus), s.in.PodsCommand(previous.Color)).
+			Advise("To release a fix instead, apply it. An approver can then end the observation: %s",
+				s.in.AnnotateCommand(v1alpha2.EndObservationAnnotation+"="+s.Active.EndObservationRequest()))
 	}
 }
 

@@ -289,7 +289,8 @@ func (s *State) rollBackIfRequested() (started bool) {
 		s.out.ReplaceLostPods(to.Color)
 		because := fmt.Sprintf("the previous revision in %s %s", to.Color, s.whyRollbackWaits(&to))
 		s.reportImpossibleRollback(requester, to.Digest, because).
-			Advise("Check its Pods: %s", s.in.PodsCommand(to.Color))
+			Advise("Check its Pods: %s", s.in.PodsCommand(to.Color)).
+			Advise("To release a fix instead, first withdraw the request: %s", s.howToWithdrawRequest())
 	case s.Previous.Failed: // the operator does not deploy a failed revision again
 		because := string(to.Color) + " no longer has the previous revision"
 		s.reportImpossibleRollback(requester, to.Digest, because).
