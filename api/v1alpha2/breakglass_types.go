@@ -93,8 +93,6 @@ type PendingReview struct {
 }
 
 // Users returns the one or two users who used break-glass. They cannot review that use.
-//
-//guard:i6
 func (r PendingReview) Users() []string {
 	if r.SecondBy == "" {
 		return []string{r.By}

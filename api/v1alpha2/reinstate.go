@@ -12,8 +12,6 @@ func (r *RolledBackStatus) MayBeReinstated(now time.Time) bool {
 
 // WhyNotReinstatable says why users cannot reinstate the rolled-back revision now, and what to do instead. It
 // is empty if they can.
-//
-//guard:i6
 func (s *ReleaseStatus) WhyNotReinstatable(now time.Time) string {
 	const applyAgain = " Apply the version with a changed annotation in its template, and get it approved."
 	switch rolledBack := s.RolledBack; {

@@ -73,8 +73,6 @@ func (r *RevisionStatus) RestartRequest() string {
 //
 // For example, the revision sha256:abc was last restarted with the number 4. The request sha256:abc/5
 // returns 5, and sha256:abc/9 returns 9. The requests sha256:abc/4 and sha256:def/5 return 0.
-//
-//guard:i2
 func (r *RevisionStatus) RestartNumber(request string) int64 {
 	digest, number, _ := strings.Cut(request, "/")
 	if digest == "" || digest != r.Digest {
@@ -91,8 +89,6 @@ func (r *RevisionStatus) RestartNumber(request string) int64 {
 
 // ParseNumber parses the value of RestartsAnnotation or WrittenAnnotation: up to 18
 // digits, without a leading zero. It returns 0 for anything else.
-//
-//guard:i1
 func ParseNumber(s string) int64 {
 	n, err := strconv.ParseInt(s, 10, 64)
 	if err != nil || n < 1 || len(s) > restartDigits || strconv.FormatInt(n, 10) != s {

@@ -31,8 +31,6 @@ func (s *ReleaseStatus) RollbackRevision() *RevisionStatus {
 }
 
 // RedeployableRevision returns the revision that the operator would deploy again for a rollback, or nil. previous can be nil.
-//
-//guard:i1
 func (a *ActiveStatus) RedeployableRevision(previous *PreviousStatus) *RevisionStatus {
 	if previous == nil || previous.Failed {
 		return a.Retired
@@ -44,8 +42,6 @@ func (a *ActiveStatus) RedeployableRevision(previous *PreviousStatus) *RevisionS
 
 // LatestCommits returns the sorted commits that the active revision was made from, also after its Release has returned. It returns
 // nil if they are unknown, or if a is nil.
-//
-//guard:i23
 func (a *ActiveStatus) LatestCommits() []string {
 	switch {
 	case a == nil:
@@ -58,8 +54,6 @@ func (a *ActiveStatus) LatestCommits() []string {
 
 // SpecIsPromoted reports whether a spec is that of the active revision, and whether the candidate has it too. A promotion has
 // then covered all that users wrote in the Release itself, so they are no authors of the candidate.
-//
-//guard:i6
 func SpecIsPromoted(specHash string, active *ActiveStatus, candidate *CandidateStatus) bool {
 	candidateHasOtherSpec := candidate != nil && candidate.SpecHash != specHash
 	return active != nil && active.HasSpecHash(specHash) && !candidateHasOtherSpec

@@ -85,8 +85,6 @@ func (r *RevisionStatus) SlotBehind(service string) Slot {
 
 // ServesTraffic reports whether a workload is behind one of the Services. This is the only definition of serving traffic, and the
 // strategy plays no part in it.
-//
-//guard:i4
 func ServesTraffic(services []RoutedService, workload string) bool {
 	return slices.ContainsFunc(services, func(s RoutedService) bool { return s.Workload == workload })
 }
@@ -254,6 +252,4 @@ const (
 )
 
 // Label returns the RevisionLabel of the revision's blue/green Pods, which its Services select.
-//
-//guard:i4
 func (r *RevisionStatus) Label() string { return cmp.Or(r.PodLabel, r.RevisionHash) }

@@ -97,8 +97,6 @@ func (s *ReleaseStatus) factsForAdmission() (facts InternalStatus) {
 
 // UnmarshalJSON moves the internal fields back to their places. If it cannot, it returns no error, because that would fail the
 // list and the watch of all Releases. The status is then incomplete, and describes no generation.
-//
-//guard:i8
 func (s *ReleaseStatus) UnmarshalJSON(raw []byte) error {
 	*s = ReleaseStatus{}
 	if err := json.Unmarshal(raw, (*plainStatus)(s)); err != nil {

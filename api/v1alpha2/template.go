@@ -39,8 +39,6 @@ func (s *ReleaseSpec) UnmarshalJSON(raw []byte) error {
 }
 
 // PodTemplate decodes the template of the Job.
-//
-//guard:i8
 func (c *JobCheck) PodTemplate() (corev1.PodTemplateSpec, error) {
 	if n := len(c.Template.Raw); n > maxJobTemplate {
 		return corev1.PodTemplateSpec{}, fmt.Errorf("it has %d bytes, but only %d are allowed", n, maxJobTemplate)
@@ -50,8 +48,6 @@ func (c *JobCheck) PodTemplate() (corev1.PodTemplateSpec, error) {
 
 // decodeTemplate rejects unknown, duplicate and wrongly cased fields. Otherwise approvers could read a
 // field in the manifest that the Pods do not have. As in a Deployment, null means unset.
-//
-//guard:i1
 func decodeTemplate(raw []byte) (template corev1.PodTemplateSpec, err error) {
 	if len(raw) == 0 {
 		return template, nil

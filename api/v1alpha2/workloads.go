@@ -60,8 +60,6 @@ func (w WorkloadSpec) Resource() string { return strings.ToLower(string(w.Kind))
 //
 // The blue/green workloads come first, then the in-place Deployments, and then the CronJobs. The first workload is the default
 // for checks, pre-promotion Jobs and spec.replicas. These must not vanish with an absent workload, so the optional ones end each group.
-//
-//guard:i1
 func (r *Release) Workloads() []WorkloadSpec {
 	var workloads []WorkloadSpec
 	for _, ref := range r.Spec.Workloads {
@@ -92,8 +90,6 @@ func (r *Release) Workloads() []WorkloadSpec {
 }
 
 // declare applies the defaults to an entry of spec.workloads.
-//
-//guard:i1
 func (s *ReleaseSpec) declare(ref WorkloadRef) WorkloadSpec {
 	workload := WorkloadSpec{
 		Kind:     Deployment,
@@ -255,8 +251,6 @@ func (s Slot) ObjectName() string {
 
 // Labels returns the routing labels of the slot's Pods, by which its Deployment and its Services select them. No Pod has the
 // labels of the zero value.
-//
-//guard:i4
 func (s Slot) Labels(release string) map[string]string {
 	switch {
 	case s.IsInPlace():
@@ -269,8 +263,6 @@ func (s Slot) Labels(release string) map[string]string {
 
 // InPlaceLabelOf returns the key of the label that names an in-place workload. Each kind and strategy has its own key, so that no Pod
 // gets the traffic of another workload with the same name.
-//
-//guard:i4
 func InPlaceLabelOf(kind ConfigKind) string {
 	if kind == CronJobKind {
 		return CronJobLabel
@@ -284,8 +276,6 @@ func HasInPlaceLabel(labels map[string]string) bool {
 }
 
 // SlotOf is the inverse of Slot.Labels, for the labels of an object or for a selector. It returns the zero value if they name no slot.
-//
-//guard:i4
 func SlotOf(kind ConfigKind, labels map[string]string) Slot {
 	if color := Color(labels[ColorLabel]); color == Blue || color == Green {
 		// Pods of version 0.3.0 have no workload label, but they still occupy their color.

@@ -73,7 +73,6 @@ func newDifference(kind string, o Object, where string) error {
 		kind, o.GetName(), where, ReplaceAdvice(kind, o.GetName())))
 }
 
-//guard:i1
 func comparePolicy(get Getter, want *admissionregistrationv1.ValidatingAdmissionPolicy) error {
 	const kind = "ValidatingAdmissionPolicy"
 	var have admissionregistrationv1.ValidatingAdmissionPolicy
@@ -110,7 +109,6 @@ func comparePolicy(get Getter, want *admissionregistrationv1.ValidatingAdmission
 	return nil
 }
 
-//guard:i1
 func compareBinding(get Getter, want *admissionregistrationv1.ValidatingAdmissionPolicyBinding) error {
 	const kind = "ValidatingAdmissionPolicyBinding"
 	var have admissionregistrationv1.ValidatingAdmissionPolicyBinding
@@ -133,8 +131,6 @@ func compareBinding(get Getter, want *admissionregistrationv1.ValidatingAdmissio
 
 // compareWebhook ignores the address of the webhook. The self-test proves that the API server
 // calls the right one.
-//
-//guard:i1
 func (m *Manifests) compareWebhook(get Getter) error {
 	const kind = "MutatingWebhookConfiguration"
 	var have admissionregistrationv1.MutatingWebhookConfiguration

@@ -59,8 +59,6 @@ func (r *Reconciler) policiesOfNamespace(ctx context.Context, namespace client.O
 }
 
 // Reconcile writes the status only if the condition changes.
-//
-//guard:i13
 func (r *Reconciler) Reconcile(ctx context.Context, p *v1alpha2.ApprovalPolicy) (reconcile.Result, error) {
 	before := p.DeepCopy()
 	meta.SetStatusCondition(&p.Status.Conditions, validCondition(p))

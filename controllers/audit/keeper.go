@@ -193,8 +193,6 @@ func (k *Keeper) appendIfChanged(ctx context.Context, r *record.Record) error {
 
 // recordPolicyIfChanged records a policy with the authors of all changes since its last record. There are several changes if no
 // operator ran in between.
-//
-//guard:i22
 func (k *Keeper) recordPolicyIfChanged(ctx context.Context, change policyChange) error {
 	r := newControlRecord(record.Control{Kind: record.ControlPolicy, Name: change.name})
 	p := change.policy

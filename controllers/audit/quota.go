@@ -22,8 +22,6 @@ type quota struct {
 
 // writeWithinQuota writes the record of an abandoned candidate. The record that exceeds the quota of its namespace becomes one with
 // Overflow, and stands for the rest of the day. The caller holds appendLock.
-//
-//guard:i18
 func (c *Chain) writeWithinQuota(ctx context.Context, r *record.Record) error {
 	if today := c.Now().UTC().Format(time.DateOnly); c.quota.day != today {
 		c.quota = quota{day: today, used: map[string]int{}}

@@ -91,8 +91,6 @@ func (p *process) addServer(name, address string, config *tls.Config, handler ht
 
 // metricsHandler serves the metrics with the certificate of the webhook, which is renewed without a
 // restart. Clients need a token of the cluster, and RBAC must allow them to get /metrics.
-//
-//guard:metrics
 func (p *process) metricsHandler(certificates *certs.Certificates) (http.Handler, *tls.Config) {
 	mux := http.NewServeMux()
 	handler := promhttp.HandlerFor(ctrlmetrics.Registry, promhttp.HandlerOpts{})

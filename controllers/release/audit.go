@@ -80,8 +80,6 @@ func (r *Reconciler) readAudit(w *world.World) {
 }
 
 // appendNow stores the records that the next action waits for.
-//
-//guard:i22
 func (r *Reconciler) appendNow(ctx context.Context, w *world.World, a effect.Append) error {
 	if a.Err != nil {
 		return a.Err
@@ -110,8 +108,6 @@ func (r *Reconciler) appendNow(ctx context.Context, w *world.World, a effect.App
 
 // addChangedKeys adds the changed keys of ConfigMaps to the evidence of a switch, which can be nil. A World has only the hashes
 // of ConfigMaps, because their data would not fit into the operator's memory. So this reads the copies that differ.
-//
-//guard:i22
 func (r *Reconciler) addChangedKeys(ctx context.Context, w *world.World, sw *record.Switch) error {
 	if sw == nil || sw.Evidence == nil {
 		return nil
@@ -156,8 +152,6 @@ func (l *ledger) hasGivenUp() bool {
 
 // storeUnrecorded stores status.unrecorded after the actions, and beside later reconciles. So no rollback waits for a record,
 // even if the API server never answers. acted is the error of the actions.
-//
-//guard:i22
 func (r *Reconciler) storeUnrecorded(ctx context.Context, rel *v1alpha2.Release, d *effect.Decision, acted error) {
 	l := &r.memory.of(rel).ledger
 	if act.IsOutdated(acted) && d.Promotes() { // without Services, only this makes the next decision cancel it
@@ -224,8 +218,6 @@ func (l *ledger) has(id string) bool {
 }
 
 // storeRecords appends records in order, and stops at the first error.
-//
-//guard:i22
 func (r *Reconciler) storeRecords(ctx context.Context, l *ledger, records []record.Record) error {
 	if r.Audit == nil {
 		return errors.New("the operator has no store for audit records")

@@ -38,8 +38,6 @@ type Authorizer interface {
 //	a break-glass is reviewed  ask RBAC about the reviewers
 //
 // If RBAC does not answer about a reviewer, only the review waits.
-//
-//guard:i1
 func (r *Reconciler) confirm(ctx context.Context, w world.World, d effect.Decision) (effect.Decision, error) {
 	acceptsReview := completesReview(w.Release.Status, d.Status)
 	passesGate := d.GateReason() != ""
@@ -90,8 +88,6 @@ func completesReview(before, after v1alpha2.ReleaseStatus) bool {
 }
 
 // authorizeVotes removes the permissions that users have lost since they voted.
-//
-//guard:i6
 func (r *Reconciler) authorizeVotes(ctx context.Context, w *world.World) (err error) {
 	for i := range w.Votes {
 		v := &w.Votes[i]
@@ -104,8 +100,6 @@ func (r *Reconciler) authorizeVotes(ctx context.Context, w *world.World) (err er
 }
 
 // authorizeReviews does the same for the reviewers of a break-glass. Without an answer, a reviewer has no permission.
-//
-//guard:i6
 func (r *Reconciler) authorizeReviews(ctx context.Context, w *world.World) (first error) {
 	for i := range w.BreakGlassReviews {
 		v := &w.BreakGlassReviews[i]
@@ -117,8 +111,6 @@ func (r *Reconciler) authorizeReviews(ctx context.Context, w *world.World) (firs
 }
 
 // stillPermitted returns the rules under which RBAC still allows a person to approve.
-//
-//guard:i6
 func (r *Reconciler) stillPermitted(ctx context.Context, who access.Person, namespace string, rules []string) (still []string, err error) {
 	if r.Authorizer == nil {
 		return nil, nil

@@ -36,7 +36,6 @@ type learned struct {
 	ledger            ledger
 }
 
-//guard:i1
 func (m *memory) of(rel *v1alpha2.Release) *learned {
 	key := client.ObjectKeyFromObject(rel)
 	if l, has := m.releases.Load(key); has && l.(*learned).uid == rel.UID {
@@ -51,8 +50,6 @@ func (m *memory) forget(release types.NamespacedName) { m.releases.Delete(releas
 
 // addToWorld adds the memory to a World. watched is since when the checks run without a break. Time in which the
 // operator could not read the Pods is a break, too.
-//
-//guard:i3
 func (m *memory) addToWorld(w *world.World, watched time.Time) {
 	l := m.of(&w.Release)
 	w.PostponedSince = l.postponed
@@ -90,8 +87,6 @@ func (m *memory) noteCommit(w *world.World, postponed bool) {
 }
 
 // cacheIsOutdated reports whether a World has a Deployment from before the operator scaled it.
-//
-//guard:i2
 func (m *memory) cacheIsOutdated(w *world.World) bool {
 	versions := m.of(&w.Release).outdated
 	return world.Find(w.Instances, func(d *world.Instance) bool { return slices.Contains(versions, d.ResourceVersion) }) != nil

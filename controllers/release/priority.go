@@ -37,8 +37,6 @@ const (
 )
 
 // priorityOf returns the priority of the next step of a Release.
-//
-//guard:i14
 func priorityOf(rel *v1alpha2.Release, st *v1alpha2.ReleaseStatus) int {
 	sw := st.Switch
 	active := st.Active
@@ -61,8 +59,6 @@ func priorityOf(rel *v1alpha2.Release, st *v1alpha2.ReleaseStatus) int {
 
 // keepPriority keeps an urgent Release in the queue. The queue merges each event with that entry, so the next step is
 // urgent whichever object causes it.
-//
-//guard:i14
 func keepPriority(r reconcile.Reconciler) reconcile.Func {
 	return func(ctx context.Context, req reconcile.Request) (reconcile.Result, error) {
 		result, err := r.Reconcile(ctx, req)
@@ -102,8 +98,6 @@ const progressDelay = 2 * time.Second
 
 // onlyReportsProgress reports whether an event is about a Pod that is still starting, or a Deployment that is still busy. Such events come
 // in bursts, and each failure or success has an event of its own.
-//
-//guard:i14
 func onlyReportsProgress(before, after client.Object) bool {
 	switch now := after.(type) {
 	case *corev1.Pod:
@@ -126,8 +120,6 @@ func onlyReportsProgress(before, after client.Object) bool {
 func deploymentPriority(_, _ client.Object) int { return progressPriority }
 
 // releasePriority is the priority of a changed Release.
-//
-//guard:i14
 func releasePriority(before, after client.Object) int {
 	rel, exists := after.(*v1alpha2.Release)
 	if !exists {
@@ -143,8 +135,6 @@ func releasePriority(before, after client.Object) int {
 }
 
 // podPriority is the priority of a changed Pod.
-//
-//guard:i14
 func podPriority(before, after client.Object) int {
 	serves := func(o client.Object) bool {
 		pod, exists := o.(*corev1.Pod)
@@ -157,8 +147,6 @@ func podPriority(before, after client.Object) int {
 }
 
 // checkPriority returns the priority of a Release with a new result of a check.
-//
-//guard:i14
 func checkPriority(runner checks.Runner) func(_, release client.Object) int {
 	return func(_, release client.Object) int {
 		results := runner.Results(client.ObjectKeyFromObject(release))

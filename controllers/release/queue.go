@@ -70,16 +70,12 @@ func (q *fairQueue) Done(r reconcile.Request) {
 }
 
 // freeWorkersFor is how many more reconciles can start in a namespace. Each one is a busy worker more, and a free worker less.
-//
-//guard:i18
 func (q *fairQueue) freeWorkersFor(namespace string) int {
 	return max(0, q.free-q.running[namespace]+1) / 2
 }
 
 // tryToStart gives a request a worker if there is capacity for it and for all that are ahead of it. Otherwise the request
 // waits. So a Release that changes all the time cannot keep its worker.
-//
-//guard:i18
 func (q *fairQueue) tryToStart(r reconcile.Request, priority int) (highest int, started bool) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -112,8 +108,6 @@ func (q *fairQueue) tryToStart(r reconcile.Request, priority int) (highest int, 
 }
 
 // requeue returns the requests of a namespace to the priority queue that can start now.
-//
-//guard:i18
 func (q *fairQueue) requeue(namespace string) {
 	line := q.waiting[namespace]
 	for i := range min(len(line), q.freeWorkersFor(namespace)) {

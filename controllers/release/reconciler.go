@@ -106,8 +106,6 @@ type Reconciler struct {
 }
 
 // Reconcile handles one Release: read, decide, confirm, commit, act, report.
-//
-//guard:i1
 func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reconcile.Result, error) {
 	rel := &v1alpha2.Release{}
 	if err := r.Client.Get(ctx, req.NamespacedName, rel); err != nil {
@@ -145,8 +143,6 @@ func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 }
 
 // readWorld returns everything that a decision depends on.
-//
-//guard:i1
 func (r *Reconciler) readWorld(ctx context.Context, rel *v1alpha2.Release) (world.World, error) {
 	if rel.Status.IsIncomplete() {
 		return world.World{}, fmt.Errorf("status.internal is missing or damaged. Reinstall operator %s, which wrote it, "+
@@ -188,8 +184,6 @@ func (r *Reconciler) newObserver() observe.Observer {
 }
 
 // carryOut commits a decision, acts on it, and reports it.
-//
-//guard:i9
 func (r *Reconciler) carryOut(
 	ctx context.Context, rel *v1alpha2.Release, w *world.World, decision effect.Decision,
 ) (reconcile.Result, error) {
@@ -230,8 +224,6 @@ func (r *Reconciler) carryOut(
 }
 
 // scheduleNext returns when the operator decides again. err is the error of the actions.
-//
-//guard:i12
 func (r *Reconciler) scheduleNext(
 	ctx context.Context, rel *v1alpha2.Release, decision effect.Decision, err error,
 ) (reconcile.Result, error) {
@@ -258,8 +250,6 @@ func (r *Reconciler) scheduleNext(
 //
 // Votes are annotations, so a promotion or a start also tests the resourceVersion. Other decisions do not,
 // because users and controllers can change labels, annotations or the scale at any time.
-//
-//guard:i7
 func (r *Reconciler) commit(ctx context.Context, rel *v1alpha2.Release, d effect.Decision) error {
 	if equality.Semantic.DeepEqual(rel.Status, d.Status) {
 		if !slices.ContainsFunc(d.Actions, dependsOnStatus) {
@@ -306,8 +296,6 @@ func whyStatusChanges(d effect.Decision) string {
 
 // verifyStatus returns a conflict if the API server has a newer status than rel. Actions that need no new status still
 // must not follow from an outdated one. If the actions need votes, it does so for any change of the Release.
-//
-//guard:i7
 func (r *Reconciler) verifyStatus(ctx context.Context, rel *v1alpha2.Release, needsVotes bool) error {
 	live := &v1alpha2.Release{}
 	if err := r.Live.Get(ctx, client.ObjectKeyFromObject(rel), live); err != nil {
@@ -325,8 +313,6 @@ func (r *Reconciler) verifyStatus(ctx context.Context, rel *v1alpha2.Release, ne
 const unreadFor = 5 * time.Second
 
 // handleReadFailure handles a failed read. If that lasts, it reports in the status that the rest of it can be outdated.
-//
-//guard:i12
 func (r *Reconciler) handleReadFailure(ctx context.Context, rel *v1alpha2.Release, err error) (reconcile.Result, error) {
 	if now := r.Now(); now.Sub(r.memory.unreadSince(rel, now)) >= unreadFor {
 		before := rel.Status

@@ -275,8 +275,6 @@ func (r *Reconciler) byHelmRelease(ctx context.Context, o client.Object) (reques
 }
 
 // byAttestation finds the Releases that an attestation can be about, if a policy of its namespace requires any.
-//
-//guard:i18
 func (r *Reconciler) byAttestation(ctx context.Context, o client.Object) []reconcile.Request {
 	if o.GetLabels()[v1alpha2.AttestationLabel] == "" {
 		return nil

@@ -24,8 +24,6 @@ import (
 const cleanupGrace = 15 * time.Second
 
 // reportUnwatched only writes the status. The Release's finalizer and its ReleaseIndex stay, and so keep its Services protected.
-//
-//guard:i17
 func (r *Reconciler) reportUnwatched(ctx context.Context, rel *v1alpha2.Release) (reconcile.Result, error) {
 	before := rel.Status
 	decision := status.ReportUnwatched(rel, r.Scope.Explain(rel.Namespace), r.Now())
@@ -43,8 +41,6 @@ func (r *Reconciler) reportUnwatched(ctx context.Context, rel *v1alpha2.Release)
 
 // cleanupTimedOut reports whether a Release still delays the deletion of its namespace. Kubernetes deletes the operator's RoleBinding
 // together with the rest of a namespace, so a namespace-scoped operator may be unable to finish its cleanup.
-//
-//guard:i17
 func (r *Reconciler) cleanupTimedOut(ctx context.Context, rel *v1alpha2.Release) bool {
 	if !r.Scope.IsRestricted() || rel.DeletionTimestamp == nil || !controllerutil.ContainsFinalizer(rel, v1alpha2.Finalizer) {
 		return false
@@ -56,7 +52,6 @@ func (r *Reconciler) cleanupTimedOut(ctx context.Context, rel *v1alpha2.Release)
 	return r.Now().Sub(namespace.DeletionTimestamp.Time) > cleanupGrace
 }
 
-//guard:i22
 func (r *Reconciler) forceDeletion(ctx context.Context, rel *v1alpha2.Release) error {
 	w := &world.World{Release: *rel, Now: r.Now()}
 	w.People = r.People

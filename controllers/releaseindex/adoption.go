@@ -25,8 +25,6 @@ const (
 
 // tolerateRunningPods lists the Pods that have run when an adoption begins. It looks only once, so nothing that starts later joins them.
 // It reads Pods and not their workloads, because a user can change a template without running it.
-//
-//guard:i21
 func (r *Reconciler) tolerateRunningPods(ctx context.Context, index *v1alpha2.ReleaseIndex, rules unmanaged.Rules) error {
 	if !r.Now().Before(rules.AdoptionUntil) {
 		index.Adopted = nil

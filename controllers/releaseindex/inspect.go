@@ -60,8 +60,6 @@ type inspection struct {
 }
 
 // inspectNamespace writes the result of an inspection to the index.
-//
-//guard:i1
 func (r *Reconciler) inspectNamespace(ctx context.Context, index *v1alpha2.ReleaseIndex) error {
 	var releases v1alpha2.ReleaseList
 	if err := r.Client.List(ctx, &releases, client.InNamespace(index.Namespace), client.UnsafeDisableDeepCopy); err != nil {
@@ -110,8 +108,6 @@ func (r *Reconciler) inspectNamespace(ctx context.Context, index *v1alpha2.Relea
 }
 
 // inspectObject adds one object to the inspection. An object is regular if the operator could have created it.
-//
-//guard:i1
 func (in *inspection) inspectObject(ctx context.Context, c client.Writer, o runtime.Object) error {
 	switch o := o.(type) {
 	case *appsv1.Deployment:
@@ -171,8 +167,6 @@ func (in *inspection) namesForeignReplicaSet(pod *corev1.Pod) bool {
 
 // willBeReplaced reports whether the next revision in its slot terminates a Pod. A candidate waits for all earlier Pods of its
 // color, but an in-place update replaces only those of its own ReplicaSets.
-//
-//guard:i1
 func (in *inspection) willBeReplaced(pod *corev1.Pod) bool {
 	name, slotLabels := workloadOf(pod.Labels)
 	if slotLabels[v1alpha2.InPlaceLabel] == "" {
@@ -185,8 +179,6 @@ func (in *inspection) willBeReplaced(pod *corev1.Pod) bool {
 
 // isRegularDeployment reports whether a Deployment has this name and exactly this selector, and will keep
 // its ReplicaSets.
-//
-//guard:i1
 func isRegularDeployment(d *appsv1.Deployment, name string, selector map[string]string) bool {
 	if d.Name != name {
 		return false
@@ -198,8 +190,6 @@ func isRegularDeployment(d *appsv1.Deployment, name string, selector map[string]
 
 // isRegularReplicaSet reports whether a ReplicaSet belongs to a regular Deployment. Its labels, its selector and its
 // Pod template must all name that Deployment.
-//
-//guard:i1
 func (in *inspection) isRegularReplicaSet(rs *appsv1.ReplicaSet) bool {
 	owner := metav1.GetControllerOfNoCopy(rs)
 	name, selector := workloadOf(rs.Labels)
@@ -216,8 +206,6 @@ func (in *inspection) isRegularReplicaSet(rs *appsv1.ReplicaSet) bool {
 
 // addFinding adds an object whose Pods have these labels, and its untrusted names. The object blocks the namespace if it
 // is not regular and has labels of Countersign, or if the index has no capacity for its untrusted names.
-//
-//guard:i1
 func (in *inspection) addFinding(object string, labels map[string]string, regular bool, names []string) {
 	hasOurLabels := slices.ContainsFunc(slices.Collect(maps.Keys(labels)), func(key string) bool {
 		return strings.HasPrefix(key, "countersign.dev/")

@@ -30,8 +30,6 @@ const inspectionPeriod = 5 * time.Second
 
 // reconcileNamespace takes the next step for a namespace: it adds or removes the label, or writes the index.
 // requeueAfter is zero if the next step needs an event.
-//
-//guard:i1
 func (r *Reconciler) reconcileNamespace(ctx context.Context, name string) (requeueAfter time.Duration, err error) {
 	namespace := &corev1.Namespace{}
 	err = r.Client.Get(ctx, client.ObjectKey{Name: name}, namespace)
@@ -97,8 +95,6 @@ func needsLabel(ctx context.Context, c client.Reader, namespace string) (bool, e
 
 // addLabel labels a namespace that needs it. A user can remove the label while the admission policies are missing.
 // The inspection and the receipts of the old index then prove nothing, so addLabel first deletes that index.
-//
-//guard:i1
 func (r *Reconciler) addLabel(ctx context.Context, namespace *corev1.Namespace, needed bool) error {
 	index := newIndex(namespace.Name)
 	err := r.Client.Get(ctx, client.ObjectKeyFromObject(index), index)
@@ -116,8 +112,6 @@ func (r *Reconciler) addLabel(ctx context.Context, namespace *corev1.Namespace, 
 
 // removeLabel deletes the index, and only then asks whether a new Release needs the label. A Release that comes later
 // finds no index, and waits.
-//
-//guard:i1
 func (r *Reconciler) removeLabel(ctx context.Context, namespace *corev1.Namespace) error {
 	if err := r.Client.Delete(ctx, newIndex(namespace.Name)); client.IgnoreNotFound(err) != nil {
 		return err

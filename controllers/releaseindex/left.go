@@ -32,8 +32,6 @@ var serviceLeftRelease = predicate.Funcs{
 //
 // For example, a user deletes Release shop while Service shop selects blue. next.Left["shop"] gets the active revision.
 // After the Release is gone, each reconcile copies that entry from stored, until a user deletes the Service.
-//
-//guard:i17
 func keepDeletedReleases(ctx context.Context, c client.Reader, stored, next *v1alpha2.ReleaseIndex, releases []v1alpha2.Release) error {
 	// Collect the last active revision of each deleted Release, and the Services that could still route to one.
 	lastRevisions := map[string]v1alpha2.LeftRevision{}
@@ -87,8 +85,6 @@ func keepDeletedReleases(ctx context.Context, c client.Reader, stored, next *v1a
 }
 
 // memoryOf returns what a Release with an active revision needs when it returns.
-//
-//guard:i17
 func memoryOf(status *v1alpha2.ReleaseStatus) *v1alpha2.LeftMemory {
 	memory := &v1alpha2.LeftMemory{Active: *status.Active, RolledBackChanges: status.UnpromotedChanges(), PodContent: status.PodContent}
 	memory.Active.Retired = status.Active.RedeployableRevision(status.Previous)
@@ -98,8 +94,6 @@ func memoryOf(status *v1alpha2.ReleaseStatus) *v1alpha2.LeftMemory {
 
 // keepPendingReviews returns the pending reviews of the deleted Releases. The finalizer of a Release waits for its entry. A new
 // Release with the same name takes the reviews over with its first status, and the entry then ends.
-//
-//guard:i17
 func keepPendingReviews(stored *v1alpha2.ReleaseIndex, releases []v1alpha2.Release) map[string][]v1alpha2.PendingReview {
 	reviews := map[string][]v1alpha2.PendingReview{}
 	maps.Copy(reviews, stored.BreakGlassReviews)

@@ -153,8 +153,6 @@ func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 
 // Write creates or updates the index of a labeled namespace, and returns it. It calls inspect
 // until that marks the index as inspected, and lists the Releases only then. adopt sets the field Adopted.
-//
-//guard:i3
 func Write(
 	ctx context.Context, c client.Client, namespace string,
 	inspect func(*v1alpha2.ReleaseIndex) error, adopt func(*v1alpha2.ReleaseIndex, unmanaged.Rules) error,
@@ -259,8 +257,6 @@ func collectNames(releases []v1alpha2.Release) (known map[string]bool, services 
 }
 
 // keepServicesOfIncompleteStatus keeps protecting the Services that a damaged status no longer names.
-//
-//guard:i8
 func keepServicesOfIncompleteStatus(stored, next *v1alpha2.ReleaseIndex, releases []v1alpha2.Release) {
 	incomplete := map[string]bool{}
 	for i := range releases {

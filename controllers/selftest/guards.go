@@ -49,8 +49,6 @@ type guard struct {
 }
 
 // addResult adds the result of a test. A missing answer neither causes a fault nor clears one.
-//
-//guard:i1
 func (g *guard) addResult(err error) {
 	switch {
 	case isFault(err):
@@ -77,8 +75,6 @@ func (g *guard) updateMetrics() {
 }
 
 // isUnverified reports whether the guard has not answered for too long.
-//
-//guard:i14
 func (g *guard) isUnverified() bool {
 	webhookIsDown := g.missedTests >= maxMissed && errors.Is(g.lastMissErr, errNoWebhook)
 	return time.Since(g.lastPassed) > validFor || webhookIsDown
@@ -122,8 +118,6 @@ func brokenGate(guard string, fault error) world.SelfTest {
 }
 
 // allGuardsAnswered reports whether every guard has answered the last test.
-//
-//guard:i1
 func (t *Tester) allGuardsAnswered() bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()

@@ -71,8 +71,6 @@ var (
 var errOtherRule = errors.New("another admission rule denies the test")
 
 // isDenialByOtherRule reports whether a rule that is not Countersign's denied the request.
-//
-//guard:i1
 func isDenialByOtherRule(err error) bool {
 	if err == nil || ownDenial.MatchString(err.Error()) {
 		return false
@@ -82,8 +80,6 @@ func isDenialByOtherRule(err error) bool {
 }
 
 // classifyError says what the error of a request proves: nothing, or a fault of the installation.
-//
-//guard:i1
 func classifyError(err error, request string) error {
 	switch {
 	case isDenialByOtherRule(err):
@@ -96,8 +92,6 @@ func classifyError(err error, request string) error {
 
 // expectDenialBy returns nil if this policy denied the request. It is a fault if another part of Countersign
 // denies the request first.
-//
-//guard:i1
 func expectDenialBy(name string, answer error) error {
 	switch {
 	case answer == nil:

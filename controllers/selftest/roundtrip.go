@@ -37,8 +37,6 @@ func (t *Tester) roundTrip(ctx context.Context) error {
 }
 
 // checkReceipt verifies that a trusted key signed the receipt of this dry run, with the operator as its author.
-//
-//guard:i6
 func (t *Tester) checkReceipt(rel *v1alpha2.Release) error {
 	envelope, err := receipt.ParseAuthorsReceipt(rel.Annotations[v1alpha2.AuthorsReceiptAnnotation])
 	if err != nil {

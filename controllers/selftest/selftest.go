@@ -132,8 +132,6 @@ var noAnswer = world.SelfTest{Untested: true, Why: "the API server or the webhoo
 
 // Try returns the state of the gate for a promotion, without a request. It is stricter than State:
 // it sees a change that the watch has just delivered, and every guard must have answered the last test.
-//
-//guard:i1
 func (t *Tester) Try(ctx context.Context) world.SelfTest {
 	gate := t.State()
 	if !gate.Intact {
@@ -188,8 +186,6 @@ type finding struct {
 }
 
 // testGuards tests all guards, and reports whether they work. The likely cause of a failure comes first.
-//
-//guard:i1
 func (t *Tester) testGuards(ctx context.Context) bool {
 	runWithTimeout := func(test func(context.Context) error) error {
 		ctx, cancel := context.WithTimeout(ctx, requestTimeout)
@@ -235,8 +231,6 @@ func (t *Tester) checkKeys(ctx context.Context) error {
 }
 
 // saveFindings saves the findings, and reports a changed state. It returns true if no guard has failed.
-//
-//guard:i1
 func (t *Tester) saveFindings(ctx context.Context, findings []finding) (passed bool) {
 	passed = true
 	t.mu.Lock()

@@ -21,8 +21,6 @@ var ErrChangedByOtherUser = errors.New("another user changed it")
 
 // maintainKeys restores a deleted ConfigMap, performs requested rotations, and
 // replaces keys that are too old or missing.
-//
-//guard:i6
 func (r *Ring) maintainKeys(ctx context.Context) error {
 	set := receipt.KeySet{Keys: r.Keys()}
 	configMap, err := r.compareConfigMap(ctx, set)
@@ -51,8 +49,6 @@ func (r *Ring) maintainKeys(ctx context.Context) error {
 }
 
 // compareConfigMap returns the ConfigMap. If it differs from the keys in memory, it also returns an error.
-//
-//guard:i6
 func (r *Ring) compareConfigMap(ctx context.Context, set receipt.KeySet) (*corev1.ConfigMap, error) {
 	want, err := set.Format()
 	if err != nil {

@@ -18,8 +18,6 @@ import (
 // Countersign is uninstalled. Until the next installation, anyone can restore votes that were withdrawn, and
 // these would count if the keys stayed. Outside a cluster, the operator has no such account.
 // See https://kubernetes.io/docs/concepts/architecture/garbage-collection/
-//
-//guard:i6
 func ownerReferences(ctx context.Context, c client.Client) ([]metav1.OwnerReference, error) {
 	review := &authenticationv1.SelfSubjectReview{}
 	if err := c.Create(ctx, review); err != nil {

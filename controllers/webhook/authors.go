@@ -24,8 +24,6 @@ const maxAuthors = 64
 
 // checkSpec rejects a spec that cannot be released. It ignores requests that do not change the
 // revision, so that users can always annotate and delete a Release.
-//
-//guard:i6
 func (w *Webhook) checkSpec(_ context.Context, r *request) error {
 	if !r.revisionChanged {
 		return nil
@@ -52,8 +50,6 @@ func (w *Webhook) checkSpec(_ context.Context, r *request) error {
 //
 // For example, alice changes the image, and the list is ["alice"]. Before the promotion, bob changes a check, and the list
 // is ["alice","bob"]. After the promotion, carol changes the image, and the list is ["carol"].
-//
-//guard:i6
 func (w *Webhook) updateAuthors(ctx context.Context, r *request) error {
 	if !r.revisionChanged {
 		// A kubectl replace with a manifest that does not have these annotations must not remove them.
@@ -85,8 +81,6 @@ func (w *Webhook) updateAuthors(ctx context.Context, r *request) error {
 }
 
 // signAuthors writes the authors of a spec with their receipt.
-//
-//guard:i6
 func (w *Webhook) signAuthors(ctx context.Context, r *request, specHash string, authors []string) error {
 	text, err := receipt.FormatAuthors(authors)
 	if err != nil {
@@ -119,8 +113,6 @@ func (w *Webhook) signAuthors(ctx context.Context, r *request, specHash string, 
 
 // authorsOf returns the authors of a change by a user. It returns nothing if the request does not prove who sent it.
 // A credential such as a client certificate can have another person's name, so it also adds receipt.CertificateAuthor.
-//
-//guard:i6
 func authorsOf(user authenticationv1.UserInfo, logins identity.Logins) []string {
 	switch {
 	case !provesSender(user, logins):
@@ -138,8 +130,6 @@ func (r *request) restoresActive(specHash string) bool {
 }
 
 // previousAuthors returns the authors of earlier changes that are not promoted yet.
-//
-//guard:i6
 func (w *Webhook) previousAuthors(r *request, specHash string) (receipt.AuthorList, error) {
 	if r.old == nil || nothingPending(r.old) {
 		return receipt.AuthorList{}, nil
@@ -188,8 +178,6 @@ func (r *request) namedAuthors() []string {
 // nothingPending reports whether the previous spec is completely promoted, as far as the operator knows. Other objects
 // can still have made a candidate, for example because Helm writes the Deployment before the Release.
 // The admission policies check the same fields, except for the hash of the spec.
-//
-//guard:i6
 func nothingPending(stored *v1alpha2.Release) bool {
 	specHash, err := digest.SpecHash(stored.Spec)
 	if err != nil {

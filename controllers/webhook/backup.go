@@ -28,8 +28,6 @@ import (
 const BackupPath = "/validate-backup"
 
 // mayRestore reports whether RBAC allows the user to restore Releases in all namespaces, as it does for cluster-admin.
-//
-//guard:i1
 func (w *Webhook) mayRestore(ctx context.Context, r *request) (bool, error) {
 	if w.Access == nil {
 		return false, nil
@@ -40,8 +38,6 @@ func (w *Webhook) mayRestore(ctx context.Context, r *request) (bool, error) {
 
 // isAdministrator reports whether the user is a person, or has a client certificate such as kubernetes-admin. After a
 // disaster, that can be the only login.
-//
-//guard:i1
 func (r *request) isAdministrator() bool {
 	if r.provesSender() && r.people.IsPerson(r.user) {
 		return true
@@ -57,8 +53,6 @@ func (r *request) isAdministrator() bool {
 // Velero restores the ApprovalPolicies after the Services. So while no policy covers the namespace, any automation with
 // the verb restore can create objects. But it cannot confirm the restore.
 // See https://velero.io/docs/main/restore-reference/
-//
-//guard:i1
 func (w *Webhook) checkRestorer(ctx context.Context, r *request) (isTrusted bool, err error) {
 	policies, err := w.policiesFor(ctx, r)
 	if err != nil {
@@ -88,8 +82,6 @@ func (w *Webhook) handleBackup(ctx context.Context, req admission.Request) admis
 }
 
 // checkBackup denies an object from a backup if its Pods belong to another Release, or if its Release is already running.
-//
-//guard:i1
 func (w *Webhook) checkBackup(ctx context.Context, req admission.Request) error {
 	type labeled struct {
 		Metadata struct {
@@ -149,8 +141,6 @@ func (w *Webhook) restoresRelease(ctx context.Context, r *request) (bool, error)
 }
 
 // restoreRelease removes the votes, receipts and requests of a backup. The authors of the spec stay its authors.
-//
-//guard:i6
 func (w *Webhook) restoreRelease(ctx context.Context, r *request) error {
 	isTrusted, err := w.checkRestorer(ctx, r)
 	if err != nil {
@@ -173,8 +163,6 @@ func (w *Webhook) restoreRelease(ctx context.Context, r *request) error {
 var confirmers = []string{"kubectl-annotate", "kubectl-countersign"}
 
 // confirmRestore signs the confirmation that a revision comes from a backup. It also covers the authors in the backup.
-//
-//guard:i1
 func (w *Webhook) confirmRestore(ctx context.Context, r *request) error {
 	value, has := r.new.Annotations[v1alpha2.RestoreAnnotation]
 	if !has {
@@ -199,7 +187,6 @@ func (w *Webhook) confirmRestore(ctx context.Context, r *request) error {
 	return w.addReceipt(ctx, r, statementKind{Kind: receipt.Restore}, receipt.Statement{Slot: receipt.RestoreSlot, Digest: value})
 }
 
-//guard:i1
 func (w *Webhook) checkConfirmation(ctx context.Context, r *request, value string) error {
 	if r.isCreate() || r.specChanged {
 		return deny("WithChange", "You cannot confirm a restore together with a spec.\n"+
@@ -235,8 +222,6 @@ func (w *Webhook) checkConfirmation(ctx context.Context, r *request, value strin
 }
 
 // isSentByHand reports whether a request comes from kubectl annotate or from the plugin.
-//
-//guard:i1
 func isSentByHand(req admission.Request) bool {
 	var options metav1.UpdateOptions
 	if err := json.Unmarshal(req.Options.Raw, &options); err != nil {

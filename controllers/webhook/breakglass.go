@@ -15,8 +15,6 @@ import (
 
 // admitBreakGlass denies a break-glass request unless every policy allows the user to make one. It warns if
 // the request is not enough for a promotion.
-//
-//guard:i6
 func (w *Webhook) admitBreakGlass(ctx context.Context, r *request, s *receipt.Statement) error {
 	if err := r.checkDigest("use break-glass for", s.Digest, digest.OfCandidate(r.old)); err != nil {
 		return err
@@ -68,8 +66,6 @@ func (w *Webhook) warnOfMissingPeople(r *request, policies []approval.Policy, su
 }
 
 // admitReview denies the review of a use of break-glass unless it waits for one, and the user may review it.
-//
-//guard:i6
 func (w *Webhook) admitReview(ctx context.Context, r *request, s *receipt.Statement) error {
 	i := slices.Index(approval.ReviewIDs(&r.old.Status), s.Use)
 	switch {

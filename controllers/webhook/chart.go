@@ -30,8 +30,6 @@ import (
 var chartLimits = paging.Limits{PageSize: 32, MaxPages: 4}
 
 // specWithDeployments resolves a spec with the labels and ports of all its Deployments. It leaves out the CronJobs.
-//
-//guard:i18
 func specWithDeployments(ctx context.Context, live client.Reader, rel *v1alpha2.Release) resolved.Spec {
 	var objects resolved.Objects
 	for _, ref := range rel.References() {

@@ -15,8 +15,6 @@ import (
 )
 
 // checkRequiredTemplates denies a spec that omits or weakens a test that a policy requires by name.
-//
-//guard:i6
 func (w *Webhook) checkRequiredTemplates(ctx context.Context, r *request, policies []approval.Policy) error {
 	templates := map[string]*v1alpha2.CheckTemplate{}
 	for _, name := range approval.RequiredTemplates(policies) {

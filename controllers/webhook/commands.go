@@ -67,8 +67,6 @@ func (w *Webhook) knownCommands() []command {
 // Removing the annotation cancels the command, but does not undo its effects. If automation removes
 // the annotation of another user, admitCommands restores it. A GitOps sync removes everything that
 // is not in Git, although no person wants to cancel the command.
-//
-//guard:i6
 func (w *Webhook) admitCommands(ctx context.Context, r *request) error {
 	for _, cmd := range w.knownCommands() {
 		requesterKey := cmd.key + v1alpha2.RequesterSuffix
@@ -172,7 +170,6 @@ func (w *Webhook) warnIfOperatorIsDown(ctx context.Context, r *request) {
 	}
 }
 
-//guard:i6
 func (w *Webhook) checkCommand(ctx context.Context, r *request, cmd command, value string) error {
 	if r.isCreate() {
 		return deny("AtCreation", "You cannot create a Release with the annotation %s.\nRemove it from the manifest.", cmd.key)
@@ -219,8 +216,6 @@ func (r *request) commandFor(key, validValue string) string {
 }
 
 // checkEligibility is for the commands that overrule the safety net. It denies authors, and users whom no policy names.
-//
-//guard:i6
 func (w *Webhook) checkEligibility(ctx context.Context, r *request, key string) error {
 	policies, err := w.policiesFor(ctx, r)
 	if err != nil {
@@ -247,8 +242,6 @@ func (w *Webhook) checkEligibility(ctx context.Context, r *request, key string) 
 }
 
 // observationToEnd returns the request to end the observation, if a candidate waits for that.
-//
-//guard:i6
 func observationToEnd(rel *v1alpha2.Release) (request, whyNot string) {
 	if !approval.WaitsForObservation(&rel.Status) {
 		return "", "You cannot end an observation of Release " + rel.Name + ", because no candidate waits for that."
@@ -270,16 +263,12 @@ func rollbackRequest(rel *v1alpha2.Release) (request, whyNot string) {
 }
 
 // isRollbackWithReason reports whether a value is the valid request for a rollback, followed by a reason.
-//
-//guard:i6
 func isRollbackWithReason(rel *v1alpha2.Release, value string) bool {
 	request, reason := v1alpha2.ParseRollback(value)
 	return request == rel.Status.Active.RollbackRequest() && len(reason) <= receipt.MaxComment
 }
 
 // reinstateTarget returns the revision that the last rollback replaced, if people can reinstate it now.
-//
-//guard:i6
 func (w *Webhook) reinstateTarget(rel *v1alpha2.Release) (digest, whyNot string) {
 	if why := rel.Status.WhyNotReinstatable(w.Now()); why != "" {
 		return "", "You cannot reinstate a version of Release " + rel.Name + ".\n" + why
@@ -288,8 +277,6 @@ func (w *Webhook) reinstateTarget(rel *v1alpha2.Release) (digest, whyNot string)
 }
 
 // abortTarget returns the candidate, unless it has already stopped.
-//
-//guard:i6
 func abortTarget(rel *v1alpha2.Release) (name, whyNot string) {
 	switch candidate := rel.Status.Candidate; {
 	case candidate == nil:
@@ -303,8 +290,6 @@ func abortTarget(rel *v1alpha2.Release) (name, whyNot string) {
 }
 
 // retryTarget returns the candidate if it failed before it received traffic.
-//
-//guard:i6
 func retryTarget(rel *v1alpha2.Release) (name, whyNot string) {
 	switch candidate := rel.Status.Candidate; {
 	case candidate == nil:
@@ -328,8 +313,6 @@ func nextRestartRequest(rel *v1alpha2.Release) (request, whyNot string) {
 }
 
 // hasNewRestartNumber reports whether the value has a larger number than the last restart.
-//
-//guard:i6
 func hasNewRestartNumber(rel *v1alpha2.Release, value string) bool {
 	return rel.Status.Active.RestartNumber(value) > 0
 }

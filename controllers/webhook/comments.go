@@ -14,8 +14,6 @@ import (
 
 // keepComments allows only the approver to write the comment on a vote. It runs after signStatement,
 // so that one request can have both. Like the vote, a comment needs the person's own credentials.
-//
-//guard:i6
 func (w *Webhook) keepComments(_ context.Context, r *request) error {
 	for _, slot := range r.changedSlots(v1alpha2.CommentPrefix) {
 		receiptText, hasReceipt := r.annotations[v1alpha2.ReceiptPrefix+slot]
@@ -33,8 +31,6 @@ func (w *Webhook) keepComments(_ context.Context, r *request) error {
 }
 
 // An AuditRecord keeps the comment with the vote. So a ticket that was written for one revision must not stay for the vote on the next.
-//
-//guard:i22
 func (r *request) removeCommentsOfEarlierVotes() {
 	for _, slot := range r.changedSlots(v1alpha2.VotePrefix) {
 		key := v1alpha2.CommentPrefix + slot
@@ -50,8 +46,6 @@ func (r *request) removeCommentsOfEarlierVotes() {
 
 // keepCommentOfOthers restores a comment that the request removes. Only the approver can remove it, and the operator when
 // the vote is obsolete.
-//
-//guard:i6
 func (w *Webhook) keepCommentOfOthers(r *request, slot, voter string) {
 	if w.operatorRemovesObsolete(r, receipt.Vote, slot) {
 		return
@@ -64,8 +58,6 @@ func (w *Webhook) keepCommentOfOthers(r *request, slot, voter string) {
 }
 
 // checkComment denies a new or changed comment, unless the approver writes it as one short line.
-//
-//guard:i6
 func (w *Webhook) checkComment(r *request, slot, voter string) error {
 	switch {
 	case r.isCreate():

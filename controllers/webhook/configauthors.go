@@ -78,8 +78,6 @@ func patchWithReceipt(
 
 // setReceipt adds a receipt to annotations. If signing has failed with signErr, or if the annotations get too large, it
 // removes the receipt instead, and returns the error.
-//
-//guard:i6
 func setReceipt(annotations map[string]string, receiptText string, signErr error) error {
 	annotations[v1alpha2.ConfigAuthorsAnnotation] = receiptText
 	err := errors.Join(signErr, validation.ValidateAnnotationsSize(annotations))
@@ -103,8 +101,6 @@ func allowConfig(ctx context.Context, req admission.Request, response admission.
 
 // receiptFor returns the receipt that the object gets. It stays the same if the data does not change,
 // whatever the request contains.
-//
-//guard:i6
 func (w *ConfigWebhook) receiptFor(ctx context.Context, req admission.Request, sent, stored client.Object) (string, error) {
 	operatorCreates := req.UserInfo.Username == w.OperatorUser && len(req.OldObject.Raw) == 0
 	if operatorCreates && req.Namespace != v1alpha2.ProbeNamespace && sent.GetLabels()[v1alpha2.ReleaseLabel] == "" {

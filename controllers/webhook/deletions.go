@@ -34,8 +34,6 @@ func listsAsOptional(rel *v1alpha2.Release, ref v1alpha2.ConfigRef) bool {
 
 // recordDeletion adds the user of a request to the Release's receipt. A terminating object is already absent for the operator, so a
 // further request changes nothing.
-//
-//guard:i6
 func (w *Webhook) recordDeletion(
 	ctx context.Context, req admission.Request, rel *v1alpha2.Release, ref v1alpha2.ConfigRef, deleted metav1.Object,
 ) {
@@ -71,8 +69,6 @@ func (w *Webhook) mayRecordDeletions(ctx context.Context) bool {
 }
 
 // addDeletion tests only the receipt, because the operator changes the resourceVersion with each status.
-//
-//guard:i6
 func (w *Webhook) addDeletion(ctx context.Context, rel *v1alpha2.Release, request receipt.Deletion) error {
 	deletions := receipt.DeletionsOf(rel, w.Cluster, w.Verifier).With(request)
 	isOutdated := func(old receipt.Deletion) bool { return !listsAsOptional(rel, old.ConfigRef) }

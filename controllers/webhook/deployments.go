@@ -57,8 +57,6 @@ type DeploymentWebhook struct {
 }
 
 // Handle reviews one request. If it cannot sign a change, it removes the earlier signature, as ConfigWebhook does.
-//
-//guard:i6
 func (w *DeploymentWebhook) Handle(ctx context.Context, req admission.Request) admission.Response {
 	if req.SubResource == "scale" {
 		return w.handleScale(ctx, req)
@@ -184,8 +182,6 @@ func blankSource(kind v1alpha2.ConfigKind) client.Object {
 }
 
 // receiptFor returns the receipt that the object gets, and whether the request changes its content.
-//
-//guard:i6
 func (w *DeploymentWebhook) receiptFor(
 	ctx context.Context, req admission.Request, kind v1alpha2.ConfigKind, sent, stored client.Object,
 ) (receiptText string, contentChanged bool, err error) {
@@ -228,8 +224,6 @@ func pauseFieldOf(object client.Object) pauseField {
 }
 
 // pauseAndLabel returns the patch that pauses and labels the object of a Release. Without a Release, it removes the label.
-//
-//guard:i1
 func pauseAndLabel(object client.Object, release string) (operations []jsonpatch.Operation) {
 	if object.GetLabels()[v1alpha2.TemplateOfLabel] != release {
 		labels := editableCopy(object.GetLabels())
@@ -253,8 +247,6 @@ func pauseAndLabel(object client.Object, release string) (operations []jsonpatch
 //  2. A user adds a label. That request has suspend: true only because it is the stored value, so the annotation stays.
 //  3. The chart applies suspend: true. No value changes, but the metadata shows that a manifest has set the field. So the
 //     annotation is removed.
-//
-//guard:i19
 func annotateSchedule(annotations map[string]string, sent *batchv1.CronJob, stored client.Object, release string) []jsonpatch.Operation {
 	var disownPatch []jsonpatch.Operation
 	for i, entry := range sent.ManagedFields {
@@ -277,8 +269,6 @@ func annotateSchedule(annotations map[string]string, sent *batchv1.CronJob, stor
 }
 
 // appliesSuspend reports whether a field manager has set spec.suspend with server-side apply.
-//
-//guard:i19
 func appliesSuspend(entry metav1.ManagedFieldsEntry) bool {
 	if entry.Operation != metav1.ManagedFieldsOperationApply || entry.FieldsV1 == nil {
 		return false
@@ -291,8 +281,6 @@ func appliesSuspend(entry metav1.ManagedFieldsEntry) bool {
 }
 
 // clientSideApplySuspends reports whether the request applies a changed manifest that has suspend: true.
-//
-//guard:i19
 func clientSideApplySuspends(sent *batchv1.CronJob, stored client.Object) bool {
 	manifest := sent.Annotations[corev1.LastAppliedConfigAnnotation]
 	if manifest == stored.GetAnnotations()[corev1.LastAppliedConfigAnnotation] {

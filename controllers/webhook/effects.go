@@ -207,8 +207,6 @@ func (w *ConfigWebhook) warnIfDataIsNotServing(ctx context.Context, req admissio
 const releasesAtOnce = 8
 
 // firstReleasesIn yields as many Releases as a warning is worth. No guard may use it.
-//
-//guard:i18
 func firstReleasesIn(
 	ctx context.Context, live client.Reader, namespace string, options ...client.ListOption,
 ) iter.Seq2[*v1alpha2.Release, error] {

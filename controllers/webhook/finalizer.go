@@ -13,8 +13,6 @@ import (
 // ensureFinalizer gives a new Release the operator's finalizer, which saves the operator a write. It restores the
 // finalizer if another user removes it. A kubectl replace with a manifest that does not have the finalizer must
 // neither fail nor remove it. The operator removes it after the cleanup.
-//
-//guard:i17
 func (w *Webhook) ensureFinalizer(r *request) []jsonpatch.Operation {
 	if r.user == w.OperatorUser || slices.Contains(r.new.Finalizers, v1alpha2.Finalizer) {
 		return nil

@@ -33,8 +33,6 @@ const (
 // Helm and the GitOps tools create a new Deployment, CronJob or Job before the Release that names it. handleFirstPods denies its first
 // ReplicaSet, Job or Pod until that Release has had its time. Kubernetes retries automatically, so nothing has to end the delay, and a
 // workload also starts while Countersign is down. On a first installation, nothing shows yet whether a Release follows.
-//
-//guard:i19
 func (w *Webhook) handleFirstPods(ctx context.Context, req admission.Request) admission.Response {
 	var child metav1.PartialObjectMetadata
 	if err := json.Unmarshal(req.Object.Raw, &child); err != nil {
@@ -58,8 +56,6 @@ func (w *Webhook) handleFirstPods(ctx context.Context, req admission.Request) ad
 }
 
 // whyFirstPodsWait completes a sentence that begins with the workload. It is empty if the Pods may start.
-//
-//guard:i19
 func (w *Webhook) whyFirstPodsWait(ctx context.Context, namespace string, ref v1alpha2.ConfigRef) (string, error) {
 	workload := blankSource(ref.Kind)
 	if ref.Kind == v1alpha2.JobKind {
@@ -112,8 +108,6 @@ func (w *Webhook) whyJobIsHeld(ctx context.Context, namespace, job string) (stri
 }
 
 // handlePinPod removes what other admission controllers have injected into a Pod of package pin.
-//
-//guard:i21
 func handlePinPod(_ context.Context, req admission.Request) admission.Response {
 	var pod corev1.Pod
 	if err := json.Unmarshal(req.Object.Raw, &pod); err != nil {

@@ -52,8 +52,6 @@ func describeKept(rel *v1alpha2.Release, objects []string) []string {
 // Helm 3.19 cannot roll back to an object that exists but is missing from its latest revision. It can fail before it writes
 // the Release, so the advice has to come with the upgrade. A retry would report success but skip most changes, because Helm
 // takes the failed attempt for its latest revision.
-//
-//guard:i18
 func (w *Webhook) warnOfKeptServices(ctx context.Context, r *request) error {
 	if r.isCreate() || w.Live == nil {
 		return nil

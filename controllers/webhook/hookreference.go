@@ -65,8 +65,6 @@ type referenceSearch struct {
 }
 
 // findReference returns the reference to the Job. It returns nil without an error only if there is none.
-//
-//guard:i20
 func (s referenceSearch) findReference(ctx context.Context) (*hookReference, error) {
 	ctx, cancel := context.WithTimeout(ctx, holdTimeout)
 	defer cancel()
@@ -81,8 +79,6 @@ func (s referenceSearch) findReference(ctx context.Context) (*hookReference, err
 }
 
 // findByHookLabels queries all positions concurrently, because the API server can delay each list by 100 ms.
-//
-//guard:i20
 func (s referenceSearch) findByHookLabels(ctx context.Context) (*hookReference, error) {
 	values := hookLabelValuesFor(s.job)
 	var references [v1alpha2.MaxHooks]*hookReference
@@ -108,8 +104,6 @@ func (s referenceSearch) findByHookLabels(ctx context.Context) (*hookReference, 
 }
 
 // findAmong looks at the jobRefs of the Releases that a selector matches.
-//
-//guard:i20
 func (s referenceSearch) findAmong(ctx context.Context, selector labels.Selector, limits paging.Limits) (*hookReference, error) {
 	filter := &client.ListOptions{Namespace: s.namespace, LabelSelector: selector}
 	for rel, err := range paging.List[*v1alpha2.Release](ctx, s.live, &v1alpha2.ReleaseList{}, limits, filter) {

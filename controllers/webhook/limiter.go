@@ -47,7 +47,6 @@ type limiter struct {
 	yield chan struct{}
 }
 
-//guard:i18
 func newLimiter(small, large int) limiter {
 	return limiter{small: make(chan struct{}, small), large: make(chan struct{}, large), yield: make(chan struct{})}
 }
@@ -63,8 +62,6 @@ var decodedBytes = semaphore.NewWeighted(maxDecodedRequest)
 
 // limitDecodedSize rejects an AdmissionReview that would need too much memory. The API server then applies the failurePolicy.
 // Mutating webhooks run before validation, so even a dry run can contain a million empty containers.
-//
-//guard:i18
 func limitDecodedSize(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		body, err := io.ReadAll(io.LimitReader(r.Body, maxRequest+1))
@@ -102,8 +99,6 @@ func hasOversizedObject(body []byte) bool {
 }
 
 // limit wraps a handler.
-//
-//guard:i18
 func (l limiter) limit(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		r = withEndOfOptionalReads(r)

@@ -31,8 +31,6 @@ func Collectors() []prometheus.Collector { return []prometheus.Collector{decisio
 
 // countDecision counts a decision. Anyone who can connect to the webhook can send any operation. Each value
 // of a label takes memory, so unknown operations count as "other".
-//
-//guard:metrics
 func countDecision(handler string, req admission.Request, response admission.Response, reason string) {
 	operation := "other"
 	switch req.Operation {

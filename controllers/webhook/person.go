@@ -13,8 +13,6 @@ import (
 const usernameAdvice = "You are signed in as %.64q. Ask for an account whose name has only letters, digits and @._:/#+=-"
 
 // checkPerson denies all but human users with their own credentials. verb completes the sentence "You cannot ...".
-//
-//guard:i6
 func (r *request) checkPerson(verb string) error {
 	switch {
 	case identity.OfKubernetes(r.user):
@@ -38,8 +36,6 @@ func (r *request) checkPerson(verb string) error {
 
 // provesSender reports whether the request proves who sent it. Impersonated requests do not. Client
 // certificates do, but people who can approve certificates can have one in another person's name.
-//
-//guard:i6
 func provesSender(user authenticationv1.UserInfo, logins identity.Logins) bool {
 	return identity.OfKubernetes(user.Username) || len(user.Extra[identity.CredentialID]) > 0 || logins.ProvePersonalLogin(user.Extra)
 }

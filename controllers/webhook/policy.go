@@ -55,7 +55,6 @@ func (w *PolicyWebhook) Handle(ctx context.Context, req admission.Request) admis
 	return response
 }
 
-//guard:i1
 func (w *PolicyWebhook) reviewPolicy(ctx context.Context, req admission.Request) (admission.Response, string) {
 	if req.Operation == admissionv1.Delete {
 		if err := w.signDeletion(ctx, req); err != nil {
@@ -114,8 +113,6 @@ func adoptionsDiffer(stored, sent *v1alpha2.ApprovalPolicy) bool {
 }
 
 // policyWarnings names the effects of a valid policy that its owners may not expect.
-//
-//guard:i1
 func policyWarnings(policy approval.Policy) []string {
 	warnings := approval.Unsatisfiable([]approval.Policy{policy}, approval.Subject{})
 	hasRules := len(policy.Rules) > 0
@@ -189,8 +186,6 @@ func coversNamespaceOf(policy, other *v1alpha2.ApprovalPolicy) bool {
 }
 
 // signChange adds the user of a request to the signed changes of a policy, in the same way as for a ConfigMap. It never denies a write.
-//
-//guard:i22
 func (w *PolicyWebhook) signChange(ctx context.Context, req admission.Request, stored, sent *v1alpha2.ApprovalPolicy) admission.Response {
 	receiptText := stored.Annotations[v1alpha2.ConfigAuthorsAnnotation]
 	isCreate := stored.Generation == 0

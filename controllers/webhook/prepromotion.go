@@ -38,8 +38,6 @@ const holdTimeout = 3 * time.Second
 // It also holds such a Job whose Pods a policy denies. The deployment tool would wait for that Job until it times out, and the Release
 // that names the hook may be later in the same apply.
 // See https://helm.sh/docs/topics/charts_hooks/
-//
-//guard:i20
 func (w *Webhook) HandleJob(ctx context.Context, req admission.Request) admission.Response {
 	job := &batchv1.Job{}
 	if len(req.Object.Raw) > maxWorkloadBytes || json.Unmarshal(req.Object.Raw, job) != nil {
@@ -138,8 +136,6 @@ func (w *Webhook) findDenyingPolicy(ctx context.Context, job *batchv1.Job) strin
 }
 
 // signHook returns the receipt of a new hook.
-//
-//guard:i6
 func (w *Webhook) signHook(ctx context.Context, req admission.Request, job *batchv1.Job) (string, error) {
 	content, err := hook.Content(job)
 	if err != nil || isDryRun(req) {

@@ -178,8 +178,6 @@ func (r *request) changesAnnotation(key string) bool {
 }
 
 // protectAnnotation restores an annotation that only Countersign may change, and warns the user who changed it.
-//
-//guard:i6
 func (r *request) protectAnnotation(key string) {
 	if r.changesAnnotation(key) {
 		r.restoreAnnotation(key)

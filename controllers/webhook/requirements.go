@@ -28,8 +28,6 @@ type Permitter interface {
 // checkRequirements denies a spec that the policies do not allow, regardless of approvals. It warns about
 // requirements that cannot be satisfied. The requirements do not apply to the self-test: the owner of a policy must
 // not be able to stop the promotions of others.
-//
-//guard:i6
 func (w *Webhook) checkRequirements(ctx context.Context, r *request) error {
 	if !r.revisionChanged || r.isSelfTest(w.OperatorUser) {
 		return nil
@@ -60,8 +58,6 @@ func (w *Webhook) checkRequirements(ctx context.Context, r *request) error {
 }
 
 // warnIfNobodyCanApprove warns if the policies lack rules or approvers for the new revision, and during a change freeze.
-//
-//guard:i6
 func (w *Webhook) warnIfNobodyCanApprove(r *request, policies []approval.Policy) error {
 	if approval.NeedsNoApproval(policies) {
 		return nil
@@ -92,8 +88,6 @@ func (w *Webhook) warnIfNobodyCanApprove(r *request, policies []approval.Policy)
 }
 
 // checkPodSecurity denies Pods that violate the policies.
-//
-//guard:i1
 func checkPodSecurity(r *request, policies []approval.Policy) error {
 	level, policy := approval.RequiresPodSecurity(policies)
 	if level == "" {
@@ -113,8 +107,6 @@ const (
 )
 
 // groupsFitInReceipt reports whether a signed receipt can contain all groups of an approver.
-//
-//guard:i6
 func groupsFitInReceipt(groups []string) bool {
 	return len(groups) <= maxGroups && len(strings.Join(groups, "")) <= maxGroupsLength
 }
@@ -132,8 +124,6 @@ func (r *request) rbacUser() access.Person {
 // permittedRules returns the rules that RBAC allows the user to approve under. It also returns the groups
 // for the receipt. If RBAC allows a rule, the receipt gets all groups of the user, so that the operator can ask
 // RBAC again. Otherwise it gets only the groups that the policies name.
-//
-//guard:i6
 func (w *Webhook) permittedRules(ctx context.Context, r *request, policies []approval.Policy) (rules, groups []string, err error) {
 	rbacRules := approval.RulesByRBAC(policies)
 	user := r.req.UserInfo

@@ -37,8 +37,6 @@ type RestartWebhook struct {
 }
 
 // Handle reviews one request.
-//
-//guard:i1
 func (w *RestartWebhook) Handle(ctx context.Context, req admission.Request) admission.Response {
 	var sent, stored appsv1.Deployment
 	var storedJSON struct { // it has the fields of newer versions of Kubernetes too
@@ -76,7 +74,6 @@ func (w *RestartWebhook) Handle(ctx context.Context, req admission.Request) admi
 	return allowConfig(ctx, req, admission.Patched("", operations...).WithWarnings(warning), nil)
 }
 
-//guard:i2
 func (w *RestartWebhook) mayRestart(ctx context.Context, req admission.Request, deployment *appsv1.Deployment) (bool, error) {
 	user := req.UserInfo.Username
 	isInWorkloadRef := deployment.Labels[v1alpha2.TemplateOfLabel] != ""

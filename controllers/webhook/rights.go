@@ -17,8 +17,6 @@ import (
 
 // checkRights denies changes that RBAC does not allow the user, although the API server lets them
 // write the Release.
-//
-//guard:i18
 func (w *Webhook) checkRights(ctx context.Context, r *request) error {
 	if r.user == w.OperatorUser {
 		return nil
@@ -32,8 +30,6 @@ func (w *Webhook) checkRights(ctx context.Context, r *request) error {
 // checkNewlyNamedObjects denies a spec that newly names an object which the user may not update. The operator
 // takes ownership of the Services in a spec before it is approved, and then their owner can no longer change
 // them.
-//
-//guard:i18
 func (w *Webhook) checkNewlyNamedObjects(ctx context.Context, r *request) error {
 	for _, name := range r.newServices() {
 		if r.new.Namespace == metav1.NamespaceDefault && name == "kubernetes" {
@@ -84,8 +80,6 @@ func (w *Webhook) limitRestores(ctx context.Context, r *request) error {
 }
 
 // newServices returns the Services and preview Services that the previous spec does not name.
-//
-//guard:i18
 func (r *request) newServices() (names []string) {
 	known := map[string]bool{}
 	if r.old != nil {
@@ -104,7 +98,6 @@ func (r *request) newServices() (names []string) {
 	return names
 }
 
-//guard:i18
 func (w *Webhook) checkUpdateOfWorkload(ctx context.Context, r *request, ref v1alpha2.WorkloadSpec) error {
 	group := "apps"
 	if ref.Kind == v1alpha2.CronJobKind {
@@ -155,8 +148,6 @@ func (w *Webhook) mayUpdate(ctx context.Context, r *request, what authorizationv
 // patch. That includes metadata.managedFields: with server-side apply, the next sync of another manager would
 // delete the fields that it no longer sends.
 // See https://kubernetes.io/docs/reference/using-api/server-side-apply/
-//
-//guard:i6
 func (w *Webhook) checkOnlyVotesOrMayUpdate(ctx context.Context, r *request) error {
 	if r.old == nil {
 		return nil
@@ -189,8 +180,6 @@ const ancientManager = "ancient-changes"
 
 // changesManagers reports whether a manager gets or loses fields that people who may only vote cannot
 // write.
-//
-//guard:i6
 func changesManagers(stored, sent []metav1.ManagedFieldsEntry) (bool, error) {
 	oldFields, err := fieldsByManager(stored)
 	if err != nil {
@@ -212,8 +201,6 @@ func changesManagers(stored, sent []metav1.ManagedFieldsEntry) (bool, error) {
 
 // gainsProtectedFields reports whether a manager has a field in after that it lacks in before, and that people who may
 // only vote cannot write. It ignores the fields in except.
-//
-//guard:i6
 func gainsProtectedFields(before, after map[fieldManager]*fieldpath.Set, except *fieldpath.Set) (more bool) {
 	for manager, fields := range after {
 		if manager.name == ancientManager {
@@ -251,8 +238,6 @@ func fieldsByManager(entries []metav1.ManagedFieldsEntry) (map[fieldManager]*fie
 }
 
 // votersMayWrite reports whether a field is spec.paused or an annotation of Countersign.
-//
-//guard:i6
 func votersMayWrite(path fieldpath.Path) bool {
 	where := path.String() // such as .metadata.annotations.example.com/name
 	if key, ok := strings.CutPrefix(where, ".metadata.annotations."); ok {

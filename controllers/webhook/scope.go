@@ -36,8 +36,6 @@ func IndexMetadata() *metav1.PartialObjectMetadata {
 
 // signChange adds a change by the user of a request to the earlier receipt of its object, and returns the new receipt.
 // oldHash is the hash of the content before the change.
-//
-//guard:i6
 func (w *ConfigWebhook) signChange(
 	ctx context.Context, req admission.Request, kind v1alpha2.ConfigKind, sent client.Object,
 	oldReceipt, oldHash string, change configcopy.Change,
@@ -61,8 +59,6 @@ func (w *ConfigWebhook) signChange(
 }
 
 // receiptScope returns the receipt.Scope of a namespace. It fails if the namespace is not governed.
-//
-//guard:i6
 func receiptScope(ctx context.Context, cache client.Reader, cluster, namespace string) (string, error) {
 	index := IndexMetadata()
 	key := client.ObjectKey{Namespace: namespace, Name: v1alpha2.IndexName}

@@ -195,8 +195,6 @@ func (w ServiceWebhook) withholdSelector(ctx context.Context, namespace string, 
 
 // signRoute gives a Service the receipt that says who changed its ports or its selector. If it cannot sign a change, it removes the earlier
 // receipt, so that the author is unknown.
-//
-//guard:i6
 func (w ServiceWebhook) signRoute(ctx context.Context, req admission.Request, stored *corev1.Service, admitted servicespec.Admitted) error {
 	receiptText := stored.Annotations[v1alpha2.ConfigAuthorsAnnotation]
 	var err error

@@ -82,8 +82,6 @@ func changesOnlyVotes(stored, sent outline) bool {
 
 // checkSize rejects a Release that is too large before it is decoded. A Release that was too large
 // before can become smaller.
-//
-//guard:i18
 func checkSize(req admission.Request, stored, sent outline) error {
 	size, fields := sent.sizeWithoutStatus(stored.Status)
 	oldSize, oldFields := stored.sizeWithoutStatus(stored.Status)
@@ -106,8 +104,6 @@ func checkSize(req admission.Request, stored, sent outline) error {
 
 // checkReleaseCount denies a new Release in a full namespace. Simultaneous requests can exceed the limit
 // by a few.
-//
-//guard:i18
 func (w *Webhook) checkReleaseCount(ctx context.Context, r *request) error {
 	// The operator creates Releases only for the self-test, which promotions wait for.
 	if r.old != nil || r.user == w.OperatorUser {

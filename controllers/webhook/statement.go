@@ -40,8 +40,6 @@ func (w *Webhook) statementKinds() []statementKind {
 }
 
 // signStatement signs the statement that the request makes or withdraws. A request can have only one.
-//
-//guard:i6
 func (w *Webhook) signStatement(ctx context.Context, r *request) error {
 	var changedKind statementKind
 	var slots []string
@@ -86,8 +84,6 @@ func (w *Webhook) signStatement(ctx context.Context, r *request) error {
 //
 // For example, alice and bob have voted, and a request by alice removes both votes. keepStatements restores the vote of
 // bob, and returns the slot of alice. If the request also changes the spec, it restores both votes, and returns no slot.
-//
-//guard:i6
 func (w *Webhook) keepStatements(r *request, k statementKind) (own []string) {
 	for _, slot := range r.changedSlots(k.Prefix) {
 		key := k.Prefix + slot
@@ -117,8 +113,6 @@ func (r *request) explainWhoCanWithdraw(key, owner string) string {
 
 // keepReceipts restores signatures that the request removes, and denies those that it adds or
 // changes. The webhook itself writes the signatures of the keys in own.
-//
-//guard:i6
 func (w *Webhook) keepReceipts(r *request, k statementKind, own []string) error {
 	for _, slot := range r.changedSlots(k.ReceiptPrefix) {
 		key := k.ReceiptPrefix + slot
@@ -136,8 +130,6 @@ func (w *Webhook) keepReceipts(r *request, k statementKind, own []string) error 
 }
 
 // operatorRemovesObsolete reports whether the operator removes a statement that no longer has an effect, with its receipt.
-//
-//guard:i6
 func (w *Webhook) operatorRemovesObsolete(r *request, k receipt.Kind, slot string) bool {
 	if r.user != w.OperatorUser {
 		return false
@@ -150,7 +142,6 @@ func (w *Webhook) operatorRemovesObsolete(r *request, k receipt.Kind, slot strin
 	return approval.IsObsoleteReceipt(receiptText, k.Subjects(&r.old.Status)...)
 }
 
-//guard:i6
 func (w *Webhook) withdrawStatement(ctx context.Context, r *request, k statementKind, slot string) error {
 	if err := r.checkPerson(k.verb); err != nil {
 		return err
@@ -163,8 +154,6 @@ func (w *Webhook) withdrawStatement(ctx context.Context, r *request, k statement
 }
 
 // makeStatement signs a new or changed statement.
-//
-//guard:i6
 func (w *Webhook) makeStatement(ctx context.Context, r *request, k statementKind, slot string) error {
 	if r.specChanged {
 		return deny("WithChange", "You cannot %s and change the spec in one request.\n"+
@@ -198,8 +187,6 @@ func (w *Webhook) makeStatement(ctx context.Context, r *request, k statementKind
 
 // checkSlot denies a statement under another user's annotation key, a second one by the same user,
 // and more than a Release can have.
-//
-//guard:i6
 func (r *request) checkSlot(k statementKind, s receipt.Statement) error {
 	if owner := r.slotOwner(k.Kind, s.Slot); owner != "" && owner != r.user {
 		return deny("Slot", "The %s %q belongs to %s.\n"+
@@ -222,8 +209,6 @@ func (r *request) checkSlot(k statementKind, s receipt.Statement) error {
 }
 
 // addReceipt binds a statement to the Release, the user and the request, and adds its receipt to the annotations.
-//
-//guard:i6
 func (w *Webhook) addReceipt(ctx context.Context, r *request, k statementKind, s receipt.Statement) error {
 	s.Cluster = w.Cluster
 	s.Namespace = r.old.Namespace
@@ -269,8 +254,6 @@ func (r *request) kubectlStatement(k statementKind) string {
 
 // checkDigest denies a statement on another digest than the candidate's. It does not name the right
 // one, because the user has not seen that revision.
-//
-//guard:i6
 func (r *request) checkDigest(verb, named, current string) error {
 	switch {
 	case current == "":

@@ -18,8 +18,6 @@ import (
 )
 
 // admitVote denies a vote on another candidate, or by a user who cannot vote on it.
-//
-//guard:i6
 func (w *Webhook) admitVote(ctx context.Context, r *request, s *receipt.Statement) error {
 	current := digest.OfCandidate(r.old)
 	if s.Decision == receipt.Reject {
@@ -102,8 +100,6 @@ func (r *request) warnOfUncountedVote() {
 // rejection without a veto by a user who has not approved. If the vote could count but does not
 // count now, it only warns. Package approval makes these decisions, and the operator calls it again
 // before the promotion.
-//
-//guard:i6
 func (w *Webhook) checkEligible(ctx context.Context, r *request, policies []approval.Policy, vote approval.Vote) error {
 	if !approval.AcceptsVotes(policies) {
 		return deny("NoPolicy", "You cannot vote, because no ApprovalPolicy with rules covers namespace %s.\n"+
@@ -149,8 +145,6 @@ func (w *Webhook) denyWildcardRole(
 
 // approvalSubject returns the candidate with all of its known authors. If their list may be incomplete,
 // doubt says why.
-//
-//guard:i6
 func (w *Webhook) approvalSubject(r *request) (subject approval.Subject, doubt string) {
 	specAuthors := w.knownAuthors(r)
 	status := &r.old.Status

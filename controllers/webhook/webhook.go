@@ -282,8 +282,6 @@ func (w *Webhook) addLink(_ context.Context, r *request) error {
 }
 
 // isSelfTest reports whether the request is a dry run of the self-test, sent as this user.
-//
-//guard:i6
 func (r *request) isSelfTest(user string) bool {
 	return r.user == user && r.new.Namespace == v1alpha2.ProbeNamespace && isDryRun(r.req)
 }

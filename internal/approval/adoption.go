@@ -26,8 +26,6 @@ func AdoptionUntil(policy *v1alpha2.ApprovalPolicy, namespace string) time.Time 
 
 // EndOfGracePeriod returns until when all policies that deny unknown authors make an exception in spec.adoptions. It is zero if
 // one of them makes no exception, or if there is no such policy.
-//
-//guard:i6
 func EndOfGracePeriod(policies []Policy) (deadline time.Time) {
 	for _, policy := range policies {
 		if !policy.DenyUnknownAuthor {
@@ -57,8 +55,6 @@ func AdoptionProblems(policy *v1alpha2.ApprovalPolicy, now time.Time) (problems 
 
 // isExcusedBy reports whether a policy accepts the unknown author of an adopted application. That never covers what
 // automation writes now, a ConfigMap or Secret that has no snapshot, or the unknown author of a commit.
-//
-//guard:i6
 func (s Subject) isExcusedBy(policy Policy) bool {
 	if !s.OnlyAdopts || policy.AdoptionUntil.IsZero() {
 		return false

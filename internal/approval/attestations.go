@@ -30,8 +30,6 @@ func AttestationKeys(policies []Policy) (keys []string) {
 }
 
 // AttestsImage reports whether an image needs an attestation. names are the ways to write its repository.
-//
-//guard:i6
 func AttestsImage(a *v1alpha2.Attestations, names ...string) bool {
 	return slices.ContainsFunc(a.Images, func(pattern string) bool {
 		return slices.ContainsFunc(names, func(name string) bool { return matchesPattern(strings.ToLower(pattern), name) })
@@ -91,8 +89,6 @@ type contributorIndex struct {
 
 // accountSpellings returns the names by which an attestation and a policy can mean the same account: its login and its ID.
 // The API server can add a prefix to an email address.
-//
-//guard:i6
 func accountSpellings(user string) []string {
 	if _, address, prefixed := strings.Cut(user, ":"); prefixed && strings.Contains(address, "@") {
 		user = address
@@ -105,8 +101,6 @@ func accountSpellings(user string) []string {
 }
 
 // indexContributors finds the person behind each commit author. It skips the authors that are unknown.
-//
-//guard:i6
 func (p personIndex) indexContributors(all []v1alpha2.Contributor) (index contributorIndex) {
 	if len(all) == 0 {
 		return index
@@ -133,8 +127,6 @@ func (p personIndex) indexContributors(all []v1alpha2.Contributor) (index contri
 }
 
 // findContributor returns what an attestation says about this person, if it names them.
-//
-//guard:i6
 func (e *electorate) findContributor(user string) (v1alpha2.Contributor, bool) {
 	if len(e.contributors.byAccount) == 0 {
 		return v1alpha2.Contributor{}, false
@@ -151,8 +143,6 @@ func (e *electorate) findContributor(user string) (v1alpha2.Contributor, bool) {
 }
 
 // whyExcludedByAttestation says why the attestations keep a user from approving.
-//
-//guard:i6
 func (e *electorate) whyExcludedByAttestation(user string) Explanation {
 	if c, found := e.findContributor(user); found {
 		return Explanation{
@@ -164,8 +154,6 @@ func (e *electorate) whyExcludedByAttestation(user string) Explanation {
 }
 
 // whyCouldBeUnlistedAuthor says that the account of a commit author could belong to a user. It is empty if it cannot.
-//
-//guard:i6
 func (e *electorate) whyCouldBeUnlistedAuthor(user string) Explanation {
 	_, userIsListed := e.persons.idByAccount[user]
 	unlistedAuthor := e.contributors.unlistedAccount
@@ -187,8 +175,6 @@ func describeCommit(c v1alpha2.Contributor) string {
 
 // describeUnknownContributor describes a commit of which the Git host could not name all authors, or an image
 // without an attestation. It returns an empty string if there is neither.
-//
-//guard:i6
 func (s Subject) describeUnknownContributor() string {
 	for _, c := range s.Contributors {
 		if c.Account == attestation.UnknownAuthor {
@@ -205,8 +191,6 @@ func (s Subject) describeUnknownContributor() string {
 
 // describeUnattestedImage describes an image that lacks its attestation, if automation has applied the candidate. An attestation of
 // the manifests names who changed the tag, but that can be a bot, which takes any image in the registry.
-//
-//guard:i6
 func (s Subject) describeUnattestedImage() string {
 	if !slices.ContainsFunc(s.Authors, func(author string) bool { return !s.People.IsPerson(author) }) {
 		return ""
@@ -222,8 +206,6 @@ func (s Subject) describeUnattestedImage() string {
 // describeUncutAttestation describes an attestation that does not list the commit of the active revision, or returns
 // an empty string. Such an attestation can lack earlier authors, so each policy requires one more approval. But no
 // policy denies the candidate, because the first release under a policy always has such an attestation.
-//
-//guard:i6
 func (s Subject) describeUncutAttestation() string {
 	for _, p := range s.Provenance {
 		if p.Uncut {
@@ -234,8 +216,6 @@ func (s Subject) describeUncutAttestation() string {
 }
 
 // describeMissingAttestation says what the attestations lack, or is empty.
-//
-//guard:i6
 func (s Subject) describeMissingAttestation(policies []Policy) string {
 	switch {
 	case !RequiresAttestations(policies):

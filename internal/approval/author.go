@@ -16,8 +16,6 @@ import (
 //
 // If the manifests are attested, the attestation names the people behind the pipeline. A change that the
 // attestation does not explain is then in UnknownAuthors.
-//
-//guard:i6
 func (s Subject) describeUnknownAuthor() string {
 	for _, author := range sortedSet(s.Authors) {
 		if !s.People.IsPerson(author) && !ManifestsAttested(s.Provenance) {
@@ -31,8 +29,6 @@ func (s Subject) describeUnknownAuthor() string {
 }
 
 // ManifestsAttested reports whether an attestation matches the manifests of a candidate. It may still lack a ticket.
-//
-//guard:i6
 func ManifestsAttested(all []v1alpha2.Provenance) bool {
 	return slices.ContainsFunc(all, func(p v1alpha2.Provenance) bool { return p.Subject == v1alpha2.ManifestsSubject && p.Commit != "" })
 }
@@ -70,8 +66,6 @@ func (s Subject) explainDenial(denial Explanation) string {
 // requireExtraApproval handles changes by an unknown author. Any approver could be that author, so each
 // policy requires one more approval, which an approver of any of its rules can give. A policy that accepts
 // code reviews also requires that approval for an unlisted commit author.
-//
-//guard:i6
 func (e *electorate) requireExtraApproval(reviews *v1alpha2.CodeReviews) {
 	hasUnlistedAuthor := reviews != nil && reviews.UnlistedAuthor != ""
 	for i, policy := range e.policies {
@@ -109,8 +103,6 @@ func ChangedByAutomation(rule identity.Rule, authors []string) *v1alpha2.Unknown
 }
 
 // DescribeUnknownAuthor describes a change of the subject whose author could be any approver. It is empty if there is none.
-//
-//guard:i6
 func DescribeUnknownAuthor(s Subject) string {
 	return cmp.Or(DescribeDeniableAuthor(s), s.describeUnknownAuthor(), s.describeUncutAttestation())
 }
@@ -118,8 +110,6 @@ func DescribeUnknownAuthor(s Subject) string {
 // DescribeDeniableAuthor describes an unknown author that a policy can deny. It is empty if there is none. No policy denies an
 // attestation that only lacks the commit of the active revision. Nor does it deny a change that a person has applied again, or the
 // earlier removal of a Service, because that change could then never be released.
-//
-//guard:i6
 func DescribeDeniableAuthor(s Subject) string {
 	s.UnknownAuthors = s.UnknownAuthors.Without(v1alpha2.CauseReturned, v1alpha2.CauseUnlisted)
 	return cmp.Or(s.describeUnknownAuthor(), s.describeUnknownContributor())

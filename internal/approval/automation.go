@@ -12,8 +12,6 @@ import (
 // TrustedTo returns the users that the policies of a namespace trust with an action, sorted. Each policy
 // with rules has to name a user, so that another policy cannot weaken it. A policy that only restricts
 // adds no user, and removes users only if it has a list of its own.
-//
-//guard:i1
 func TrustedTo(policies []Policy, action v1alpha2.AutomationAction) []string {
 	var users []string
 	for _, p := range policies {

@@ -69,8 +69,6 @@ func (g *BreakGlassRequest) Requesters() string {
 }
 
 // PairID returns the ID of the use that the requests with two IDs make together. Each pair needs its own review.
-//
-//guard:i6
 func PairID(first, second string) string {
 	sum := sha256.Sum256([]byte(first + " " + second))
 	return hex.EncodeToString(sum[:8])
@@ -81,8 +79,6 @@ type BreakGlassValue struct{ Digest, Ticket, Reason string }
 
 // ParseBreakGlass parses "<digest>;<ticket>;<reason>". It accepts no extra spaces and no upper-case
 // digits. The error is an Explanation.
-//
-//guard:i6
 func ParseBreakGlass(value string) (BreakGlassValue, error) {
 	parts := strings.SplitN(value, ";", 3)
 	if len(parts) != 3 {
@@ -110,8 +106,6 @@ func ParseBreakGlass(value string) (BreakGlassValue, error) {
 }
 
 // checkBreakGlassField returns an Explanation unless the value is one line of text with at most limit bytes.
-//
-//guard:i6
 func checkBreakGlassField(name, value string, limit int) error {
 	switch {
 	case strings.TrimSpace(value) == "":
@@ -129,8 +123,6 @@ func checkBreakGlassField(name, value string, limit int) error {
 
 // MayBreakGlass reports whether a user with these groups may request break-glass for the subject.
 // Every policy has to allow it, unless it has no rules, no windows and no breakGlass.
-//
-//guard:i6
 func MayBreakGlass(policies []Policy, subject Subject, user string, groups []string) (ok bool, why Explanation) {
 	switch {
 	case !slices.ContainsFunc(policies, Policy.allowsPromotions):
@@ -159,8 +151,6 @@ func MayBreakGlass(policies []Policy, subject Subject, user string, groups []str
 }
 
 // whyNoBreakGlass says why the policy denies break-glass to a user with these groups. It is empty if the policy does not.
-//
-//guard:i6
 func (p Policy) whyNoBreakGlass(groups []string) Explanation {
 	hasNothingToOverride := !p.allowsPromotions() && !p.Windows.Restrict()
 	if hasNothingToOverride && p.BreakGlass == nil {
@@ -193,8 +183,6 @@ func aliasSuffix(user, account string) string {
 
 // BreakGlassInvalid says why a break-glass request is not valid now, or returns an empty string.
 // Verdict.BreakGlassHelps decides whether a valid request is enough for a promotion.
-//
-//guard:i6
 func BreakGlassInvalid(policies []Policy, subject Subject, g BreakGlassRequest, now time.Time) string {
 	switch {
 	case g.Invalid != "":
@@ -231,8 +219,6 @@ type BreakGlassSelection struct {
 //
 // If an author is unknown, the requester could be that author. The use then needs the requests of two people, because at
 // least one of them has not written the change.
-//
-//guard:i6
 func SelectBreakGlass(policies []Policy, subject Subject, requests []BreakGlassRequest, now time.Time) (found BreakGlassSelection) {
 	if len(requests) == 0 {
 		return found
@@ -261,8 +247,6 @@ func SelectBreakGlass(policies []Policy, subject Subject, requests []BreakGlassR
 
 // WhyTwoPeople says why a user could be an author, so that their break-glass request needs a second person. It is empty if
 // this user is enough.
-//
-//guard:i6
 func WhyTwoPeople(policies []Policy, subject Subject, user string) string {
 	e := newElectorate(policies, subject)
 	return cmp.Or(DescribeDeniableAuthor(subject), subject.describeUnattestedImage(), e.whyCouldBeUnlistedAuthor(user).Reason)
@@ -270,8 +254,6 @@ func WhyTwoPeople(policies []Policy, subject Subject, user string) string {
 
 // BreakGlassHelps reports whether break-glass can replace what is missing, which is approvals, attestations, a known author,
 // an open window or the yes of a precondition. It never overrides a veto, a change freeze or a missing policy.
-//
-//guard:i6
 func (v Verdict) BreakGlassHelps() bool {
 	if len(v.Vetoes) > 0 || slices.ContainsFunc(v.Delays, Delay.bindsInEmergency) {
 		return false
@@ -280,8 +262,6 @@ func (v Verdict) BreakGlassHelps() bool {
 }
 
 // bindsInEmergency is true unless break-glass replaces what is missing.
-//
-//guard:i6
 func (d Delay) bindsInEmergency() bool {
 	switch d.Reason {
 	case v1alpha2.ReasonAwaitingApproval,
@@ -295,8 +275,6 @@ func (d Delay) bindsInEmergency() bool {
 }
 
 // BreakGlassExpiry returns when a break-glass request expires. A pair expires with its earlier request.
-//
-//guard:i6
 func BreakGlassExpiry(policies []Policy, g BreakGlassRequest) time.Time {
 	lifetime := BreakGlassLifetime
 	for i := range policies {
@@ -310,8 +288,6 @@ func BreakGlassExpiry(policies []Policy, g BreakGlassRequest) time.Time {
 }
 
 // ReviewWithin returns the time limit for a review, which is the shortest limit of all policies.
-//
-//guard:i6
 func ReviewWithin(policies []Policy) time.Duration {
 	within := 30 * 24 * time.Hour
 	for i := range policies {
@@ -364,8 +340,6 @@ func ParseReview(value string) (BreakGlassReview, error) {
 // MayReview reports whether a user may review a break-glass promotion by other users. The reviewer
 // has to match a rule, and can be neither a person who used break-glass nor an author. If the policies
 // need no approval, any other person can review.
-//
-//guard:i6
 func MayReview(
 	policies []Policy, subject Subject, by []string, user string, groups []string, permitted ...string,
 ) (ok bool, why Explanation) {

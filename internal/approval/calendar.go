@@ -26,8 +26,6 @@ type windowState struct {
 }
 
 // intersectWith combines two states that both have to be open.
-//
-//guard:i1
 func (s windowState) intersectWith(other windowState) windowState {
 	switch {
 	case !s.open:
@@ -39,8 +37,6 @@ func (s windowState) intersectWith(other windowState) windowState {
 }
 
 // stateAt returns whether the policy's windows are open at a time.
-//
-//guard:i1
 func (c calendar) stateAt(t time.Time) windowState {
 	state := c.allowStateAt(t)
 	for _, s := range c.exclude {
@@ -52,8 +48,6 @@ func (c calendar) stateAt(t time.Time) windowState {
 
 // allowStateAt returns whether any of the allowed windows is open. Without allowed windows, every time
 // is allowed.
-//
-//guard:i1
 func (c calendar) allowStateAt(t time.Time) (state windowState) {
 	state.open = len(c.allow) == 0
 	for _, s := range c.allow {
@@ -79,8 +73,6 @@ func (all calendars) stateAt(t time.Time) windowState {
 
 // nextChange returns when the windows open or close next. If the search ends without an answer, it
 // returns when to search again. It returns zero if nothing changes within searchHorizon.
-//
-//guard:i18
 func (all calendars) nextChange(t time.Time) time.Time {
 	windows := 1
 	for _, c := range all {

@@ -13,8 +13,6 @@ import (
 
 // ChangeFreeze says which policy has a change freeze and how to end it. It is empty if there is none.
 // Neither approvals nor break-glass override a change freeze.
-//
-//guard:i1
 func ChangeFreeze(policies []Policy) Explanation {
 	for _, p := range sortedByName(policies) {
 		if p.ChangeFreeze == "" {
@@ -36,8 +34,6 @@ func ChangeFreeze(policies []Policy) Explanation {
 
 // WhyWindowsClosed says which policy's windows are closed now. It is empty if all are open. nextChange is when
 // to ask again, or zero if the answer never changes.
-//
-//guard:i1
 func WhyWindowsClosed(policies []Policy, now time.Time) (why Explanation, nextChange time.Time) {
 	closedPolicy := ""
 	var all calendars
@@ -84,8 +80,6 @@ type changeWindow struct {
 
 // windowAt returns the state of the windows. For example, the next window opens on Thursday at 9:00, and an approval counts for
 // 24 hours. People then have to approve from Wednesday at 9:01.
-//
-//guard:i6
 func windowAt(policies []Policy, now time.Time) changeWindow {
 	window := changeWindow{earliestSwitch: now}
 	window.whyClosed, window.nextChange = WhyWindowsClosed(policies, now)

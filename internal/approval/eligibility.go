@@ -15,8 +15,6 @@ import (
 //
 // The subject needs no digest yet. The answer is about approvals only, because users who cannot
 // approve may still reject. MayReject is about rejections.
-//
-//guard:i6
 func Eligibility(policies []Policy, subject Subject, user string, groups []string, permitted ...string) (ok bool, why Explanation) {
 	e := newElectorate(policies, subject)
 	switch {
@@ -50,8 +48,6 @@ func LacksRole(policies []Policy, subject Subject, user string, groups []string)
 //
 // The list of authors may be incomplete here. Known authors may reject, and their veto counts once
 // the list is complete.
-//
-//guard:i6
 func MayReject(policies []Policy, subject Subject, user string, groups []string, permitted ...string) (ok bool, why Explanation) {
 	e := newElectorate(policies, subject)
 	if len(e.policies) == 0 {
@@ -75,8 +71,6 @@ func MayReject(policies []Policy, subject Subject, user string, groups []string,
 }
 
 // whyNotPerson says why the user cannot vote at all.
-//
-//guard:i6
 func whyNotPerson(rule identity.Rule, user string) Explanation {
 	switch {
 	case user == "":
@@ -106,8 +100,6 @@ type ValidVote struct {
 
 // ValidVotes returns the valid votes on a subject, sorted by slot. They include rejections without a veto, and approvals
 // that have expired or are not needed.
-//
-//guard:i22
 func ValidVotes(policies []Policy, subject Subject, votes []Vote) (valid []ValidVote) {
 	b := newBallot(policies, subject, votes)
 	b.classifyVotes()

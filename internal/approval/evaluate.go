@@ -54,8 +54,6 @@ type ballot struct {
 //   - Each image and manifest has the attestations that the policies require.
 //   - No policy has a change freeze, and the windows of all policies are open.
 //   - Each precondition has said yes, and that answer has not expired.
-//
-//guard:i6
 func Evaluate(policies []Policy, subject Subject, votes []Vote, now time.Time) Verdict {
 	b := newBallot(policies, subject, votes)
 	if outcome, reason, message := b.whyNotReady(); reason != "" {
@@ -90,8 +88,6 @@ func Evaluate(policies []Policy, subject Subject, votes []Vote, now time.Time) V
 }
 
 // setOutcome computes the outcome from the votes, the change freezes, the windows and the preconditions.
-//
-//guard:i6
 func (b *ballot) setOutcome(v *Verdict, policies []Policy, now time.Time) {
 	unmet, firstYesExpiry := b.subject.unmetPreconditions(policies, now)
 	v.WindowsMatterLater = !b.window.nextChange.IsZero() && !v.QuorumMet && !b.hasApprovalThatLapses(now)
@@ -138,8 +134,6 @@ func (b *ballot) hasApprovalThatLapses(now time.Time) bool {
 }
 
 // listDelays returns everything but a veto that keeps a verdict from Approved. unmet are the preconditions without a yes.
-//
-//guard:i6
 func (b *ballot) listDelays(v *Verdict, policies []Policy, unmet []string) (delays []Delay) {
 	if freeze := ChangeFreeze(policies); freeze.Reason != "" {
 		delays = append(delays, Delay{v1alpha2.ReasonChangeFreeze, freeze.String()})
@@ -208,8 +202,6 @@ func compareVotes(a, b Vote) int {
 }
 
 // whyNotReady says why votes cannot be judged yet. The reason is empty if they can.
-//
-//guard:i6
 func (b *ballot) whyNotReady() (outcome Outcome, reason, message string) {
 	switch {
 	case !b.allowsPromotions:
@@ -224,8 +216,6 @@ func (b *ballot) whyNotReady() (outcome Outcome, reason, message string) {
 
 // authorsKnown reports whether the list of authors is complete. Every change has an author. So an empty list is
 // complete only if the author counts as unknown, or if an attestation of the manifests names the authors.
-//
-//guard:i6
 func (s Subject) authorsKnown() bool {
 	hasAuthor := len(s.Authors) > 0 || len(s.UnknownAuthors) > 0 || ManifestsAttested(s.Provenance)
 	return s.AuthorsKnown && !s.tooManyAuthors && hasAuthor && !slices.Contains(s.Authors, "")
@@ -242,8 +232,6 @@ func (b *ballot) unjudgedVerdict(outcome Outcome, reason, message string) Verdic
 
 // deniedVerdict returns the verdict if a policy denies an unknown author. No approval counts then. But break-glass is still
 // possible, so a veto and a change freeze have their effect.
-//
-//guard:i6
 func (b *ballot) deniedVerdict(policies []Policy) Verdict {
 	denial := b.subject.explainDenial(b.unknownAuthorDenial)
 	vetoes := b.vetoingUsers()
@@ -298,8 +286,6 @@ func (b *ballot) classifyVotes() {
 }
 
 // matchingSeatGroups returns for each seatGroup whether the approver matches its rule.
-//
-//guard:i6
 func (e *electorate) matchingSeatGroups(user string, groups, permitted []string) []bool {
 	matches := make([]bool, len(e.seatGroups))
 	for i, group := range e.seatGroups {
@@ -309,8 +295,6 @@ func (e *electorate) matchingSeatGroups(user string, groups, permitted []string)
 }
 
 // applyRejection remembers that the user rejects the candidate, and decides whether the rejection is a veto.
-//
-//guard:i6
 func (b *ballot) applyRejection(vote int) {
 	v := &b.votes[vote]
 	v.Rejects = true
@@ -332,8 +316,6 @@ func (b *ballot) applyRejection(vote int) {
 }
 
 // vetoingUsers returns the users whose rejections block the candidate.
-//
-//guard:i6
 func (b *ballot) vetoingUsers() []string {
 	var users []string
 	for i := range b.votes {

@@ -69,8 +69,6 @@ func ExplainWildcardRole(user, namespace string) Explanation {
 
 // whyInvalid says why a vote proves nothing about the subject, or returns an empty string. It ignores who
 // is allowed to vote.
-//
-//guard:i6
 func (b *ballot) whyInvalid(v Vote) string {
 	switch {
 	case v.Invalid != "":
@@ -85,8 +83,6 @@ func (b *ballot) whyInvalid(v Vote) string {
 }
 
 // whyIneligible says why an approval can never count, or returns an empty string.
-//
-//guard:i6
 func (b *ballot) whyIneligible(vote int) string {
 	v := &b.votes[vote]
 	if slot, ok := b.rejectionSlots[b.persons.personID(v.User)]; ok {
@@ -103,8 +99,6 @@ func (b *ballot) whyIneligible(vote int) string {
 }
 
 // whyExcluded says why the user cannot approve this revision. Authors cannot.
-//
-//guard:i6
 func (e *electorate) whyExcluded(user string) Explanation {
 	account, isAuthor := e.authors[e.persons.personID(user)]
 	switch {

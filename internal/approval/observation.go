@@ -23,8 +23,6 @@ func WaitsForObservation(status *v1alpha2.ReleaseStatus) bool {
 //
 // The end of an observation removes the automatic rollback. So it takes the same person as the return of a revision that was rolled
 // back. Only a person who may break glass can cut short the time that a policy requires.
-//
-//guard:i6
 func WhyObservationCannotEnd(
 	policies []Policy, active *v1alpha2.ActiveStatus, now time.Time, user string, groups []string, permitted ...string,
 ) Explanation {
@@ -52,8 +50,6 @@ func WhyObservationCannotEnd(
 }
 
 // WhyAuthorCannotEndObservation is the part of WhyObservationCannotEnd that needs no groups, so that the operator can ask it again.
-//
-//guard:i6
 func WhyAuthorCannotEndObservation(policies []Policy, active *v1alpha2.ActiveStatus, user string) Explanation {
 	if NeedsNoApproval(policies) {
 		return Explanation{}

@@ -29,8 +29,6 @@ type personIndex struct {
 type accountLinks map[string]string
 
 // lastAccount returns the account that represents the person.
-//
-//guard:i6
 func (next accountLinks) lastAccount(user string) string {
 	for next[user] != user {
 		next[user] = next[next[user]] // shortens the path, so that long lists stay fast
@@ -44,8 +42,6 @@ func (next accountLinks) lastAccount(user string) string {
 //
 //	policy a:  alice@example.com, github:alice#583231
 //	policy b:  admin@example.com, github:renamed#583231
-//
-//guard:i6
 func indexPersons(policies []Policy) personIndex {
 	p := personIndex{
 		idByAccount:   map[string]string{},
@@ -83,8 +79,6 @@ func indexPersons(policies []Policy) personIndex {
 }
 
 // linkAccounts links all accounts that belong to the same person.
-//
-//guard:i6
 func linkAccounts(policies []Policy) accountLinks {
 	next := accountLinks{}
 	for i := range policies {
@@ -154,8 +148,6 @@ type electorate struct {
 }
 
 // newElectorate takes people and unknownAuthorPolicy from all policies, also from those without rules.
-//
-//guard:i6
 func newElectorate(policies []Policy, subject Subject) electorate {
 	all := sortedByName(policies)
 	for i := range all {
@@ -198,8 +190,6 @@ func newElectorate(policies []Policy, subject Subject) electorate {
 const maxSeatsPerRule = 64
 
 // seatGroupsOf returns a seatGroup for each rule of a policy. An invalid rule is unsatisfiable.
-//
-//guard:i6
 func seatGroupsOf(policyIndex int, p Policy) (groups []seatGroup) {
 	for _, rule := range p.Rules {
 		group := seatGroup{
@@ -233,8 +223,6 @@ func (e *electorate) ruleLabel(group seatGroup) string {
 }
 
 // findAuthorAccount returns the account with which this person changed the revision, if they did.
-//
-//guard:i6
 func (e *electorate) findAuthorAccount(user string) (account string, isAuthor bool) {
 	if account, found := e.authors[e.persons.personID(user)]; found {
 		return account, true
@@ -249,8 +237,6 @@ func (g seatGroup) acceptsVoter(user string, groups, permitted []string) bool {
 }
 
 // acceptsVoter reports whether the approver matches the rule. Its lists are sorted, and can be long.
-//
-//guard:i6
 func (r namedRule) acceptsVoter(user string, groups, permitted []string) bool {
 	contains := func(names []string, name string) bool {
 		_, found := slices.BinarySearch(names, name)
@@ -265,8 +251,6 @@ func (r namedRule) acceptsVoter(user string, groups, permitted []string) bool {
 
 // mayVeto reports whether the rule gives the approver a veto. Unlike an approval, a veto also counts from
 // another account of a person whom the rule names.
-//
-//guard:i6
 func (e *electorate) mayVeto(group seatGroup, user string, groups, permitted []string) bool {
 	if !group.rule.CanVeto {
 		return false

@@ -89,13 +89,9 @@ type Policy struct {
 }
 
 // hasNoSeats reports whether the policy requires no approval itself.
-//
-//guard:i8
 func (p Policy) hasNoSeats() bool { return len(p.Rules) == 0 && p.Name != ExcessName }
 
 // allowsPromotions reports whether the policy is enough for a promotion if it is the only one. Other policies only restrict.
-//
-//guard:i8
 func (p Policy) allowsPromotions() bool { return !p.hasNoSeats() || p.WithoutApproval }
 
 // NeedsNoApproval reports whether the policies allow promotions without any approval.
@@ -110,8 +106,6 @@ func AcceptsVotes(policies []Policy) bool {
 
 // FromSpec converts the spec of an ApprovalPolicy. Lists are sorted and have neither duplicates nor
 // empty entries.
-//
-//guard:i6
 func FromSpec(name string, spec v1alpha2.ApprovalPolicySpec) Policy {
 	p := Policy{
 		Name:            name,
@@ -198,8 +192,6 @@ func sortedSet(members []string) []string {
 
 // Applicable returns the policies that cover a namespace, sorted by name. All of them have to be
 // satisfied.
-//
-//guard:i6
 func Applicable(policies []v1alpha2.ApprovalPolicy, namespace string) []Policy {
 	var covering []*v1alpha2.ApprovalPolicy
 	var total policySize
@@ -228,8 +220,6 @@ func Covers(p *v1alpha2.ApprovalPolicy, namespace string) bool {
 
 // replaceExcessivePolicies handles policies that are together too large. It drops their rules, and adds one
 // unsatisfiable policy. Their requirements stay, because these decide which Pods may start before an approval.
-//
-//guard:i1
 func replaceExcessivePolicies(policies []*v1alpha2.ApprovalPolicy) []Policy {
 	replacements := []Policy{{Name: ExcessName}}
 	for _, p := range policies {
@@ -276,15 +266,12 @@ func (s *policySize) add(spec *v1alpha2.ApprovalPolicySpec) {
 	}
 }
 
-//guard:i18
 func (s *policySize) exceedsLimits() bool {
 	return s.rules > MaxVotes || s.names > maxNames || s.windows > maxWindows
 }
 
 // matchesPattern reports whether the name of a namespace or an image matches a pattern. The wildcard *
 // matches zero or more characters. There are no other wildcards.
-//
-//guard:i6
 func matchesPattern(pattern, name string) bool {
 	prefix, rest, hasStar := strings.Cut(pattern, "*")
 	if !hasStar {
@@ -333,8 +320,6 @@ func RulesByRBAC(policies []Policy) []string {
 }
 
 // RequiresImageDigests returns the first policy that requires image digests, or an empty string.
-//
-//guard:i6
 func RequiresImageDigests(policies []Policy) string {
 	for i := range policies {
 		if policies[i].RequireImageDigests {

@@ -10,8 +10,6 @@ import (
 )
 
 // Preconditions returns the sorted names of the CheckTemplates that have to say yes under any policy.
-//
-//guard:i23
 func Preconditions(policies []Policy) (names []string) {
 	for i := range policies {
 		names = append(names, policies[i].Preconditions...)
@@ -21,8 +19,6 @@ func Preconditions(policies []Policy) (names []string) {
 
 // A precondition is like a change window that another system opens. unmetPreconditions returns the preconditions without a
 // valid yes, and the time at which the first yes of the others expires.
-//
-//guard:i23
 func (s Subject) unmetPreconditions(policies []Policy, now time.Time) (unmet []string, firstExpiry time.Time) {
 	for _, name := range Preconditions(policies) {
 		if until := s.PreconditionsMetUntil[name]; now.Before(until) {

@@ -12,8 +12,6 @@ import (
 // field and says what to write. Such a policy blocks all promotions, so the admission webhook denies it.
 //
 // A policy whose windows never open after now has a problem, too.
-//
-//guard:i1
 func Problems(p Policy, now time.Time) (problems []string) {
 	problems = append(attestationProblems(p.Attestations), reviewProblems(p)...)
 	for _, group := range seatGroupsOf(0, normalizePolicy(p)) {

@@ -33,13 +33,9 @@ type seating struct {
 }
 
 // isCodeReview reports whether an entry of b.votes is a code review, and not a vote that a person has cast.
-//
-//guard:i6
 func (b *ballot) isCodeReview(vote int) bool { return vote >= b.castCount }
 
 // isValidFor reports whether an approval is valid for a seatGroup.
-//
-//guard:i6
 func (b *ballot) isValidFor(vote, groupIndex int, now time.Time) bool {
 	if !b.matchesRule[vote][groupIndex] {
 		return false
@@ -56,8 +52,6 @@ func (b *ballot) isValidFor(vote, groupIndex int, now time.Time) bool {
 
 // fillSeats assigns approvers to the required approvals. With code reviews, it returns the seating of the change that lacks the most
 // approvals.
-//
-//guard:i6
 func (b *ballot) fillSeats(now time.Time) *seating {
 	if len(b.reviewsByChange) == 0 {
 		return b.assignSeats(now, b.approvals)
@@ -112,8 +106,6 @@ func narrowestFirst(groups []seatGroup) []int {
 }
 
 // groupByPerson groups the valid approvals by person.
-//
-//guard:i6
 func (s *seating) groupByPerson(approvals []int) {
 	voterIndexByPerson := map[string]int{}
 	for _, vote := range approvals { // earliest first
@@ -147,8 +139,6 @@ func (s *seating) isValidForAnySeat(vote int) bool {
 // For example, the rules qa and security require one approval each. Alice matches both rules, and Bob matches only
 // qa. Alice approves first, and counts for qa. For Bob, findSeat finds qa satisfied, and calls itself for Alice. She
 // moves to security, because qa is visited. Bob then counts for qa.
-//
-//guard:i6
 func (s *seating) findSeat(voterIndex int, visited []bool) bool {
 	for _, groupIndex := range s.searchOrder {
 		if visited[groupIndex] || s.approvalFor(voterIndex, groupIndex) < 0 {
@@ -181,8 +171,6 @@ func (s *seating) approvalFor(voterIndex, groupIndex int) int {
 }
 
 // isComplete reports whether every policy is satisfied and there is at least one.
-//
-//guard:i6
 func (s *seating) isComplete() bool {
 	filled, total := s.countSeats()
 	return filled == total && total > 0
@@ -190,8 +178,6 @@ func (s *seating) isComplete() bool {
 
 // quorumExpiry returns when the quorum will be lost because approvals expire. Not every expiry has this
 // effect, because another approver may count instead.
-//
-//guard:i6
 func (b *ballot) quorumExpiry(now time.Time) time.Time {
 	if len(b.policies) == 0 {
 		return time.Time{} // no approval is required, so none can expire

@@ -16,8 +16,6 @@ const whoCanReinstate = "ask an approver or the person on call, who must not be 
 // as in Eligibility.
 //
 // A reinstatement needs no votes. So it takes a person who may approve the revision or break glass for it, and who is no known author.
-//
-//guard:i6
 func WhyNotReinstatable(policies []Policy, status *v1alpha2.ReleaseStatus, user string, groups []string, permitted ...string) Explanation {
 	why := WhyAuthorCannotReinstate(policies, status.RolledBack, status.Candidate, user)
 	if why.Reason != "" || !AcceptsVotes(policies) {
@@ -26,7 +24,6 @@ func WhyNotReinstatable(policies []Policy, status *v1alpha2.ReleaseStatus, user 
 	return whyNeitherApproverNorOnCall(policies, user, groups, permitted)
 }
 
-//guard:i6
 func whyNeitherApproverNorOnCall(policies []Policy, user string, groups, permitted []string) Explanation {
 	e := newElectorate(policies, Subject{})
 	mayApprove := slices.Contains(e.matchingSeatGroups(user, groups, permitted), true)
@@ -41,8 +38,6 @@ func whyNeitherApproverNorOnCall(policies []Policy, user string, groups, permitt
 //
 // If the policies promote without approval, authors may reinstate after each rollback. If no policy allows promotions, they may
 // reverse only an automatic rollback of a revision that others have approved.
-//
-//guard:i6
 func WhyAuthorCannotReinstate(policies []Policy, back *v1alpha2.RolledBackStatus, c *v1alpha2.CandidateStatus, user string) Explanation {
 	overrulesNobody := back.BreakGlassID == "" && !back.Requested
 	if NeedsNoApproval(policies) || (overrulesNobody && !AcceptsVotes(policies)) {
@@ -56,7 +51,6 @@ func WhyAuthorCannotReinstate(policies []Policy, back *v1alpha2.RolledBackStatus
 	return whyAuthorIsDenied(policies, subject, user)
 }
 
-//guard:i6
 func whyAuthorIsDenied(policies []Policy, subject Subject, user string) Explanation {
 	e := newElectorate(policies, subject)
 	account, isAuthor := e.findAuthorAccount(user)
@@ -67,8 +61,6 @@ func whyAuthorIsDenied(policies []Policy, subject Subject, user string) Explanat
 }
 
 // isOnCall reports whether each policy lets one of some groups break glass.
-//
-//guard:i6
 func isOnCall(policies []Policy, groups []string) bool {
 	return len(policies) > 0 && !slices.ContainsFunc(policies, func(p Policy) bool { return p.whyNoBreakGlass(groups).Reason != "" })
 }

@@ -90,8 +90,6 @@ func (g seatGroup) rulesByRBAC() (ids []string) {
 }
 
 // countSeats returns how many approvals count, and how many are required.
-//
-//guard:i6
 func (s *seating) countSeats() (filled, total int) {
 	for groupIndex, group := range s.ballot.seatGroups {
 		filled += len(s.holders[groupIndex])

@@ -14,8 +14,6 @@ import (
 
 // RequiresApprovalBeforeStart returns the first policy under which a candidate starts only after its approval, or an
 // empty string.
-//
-//guard:i21
 func RequiresApprovalBeforeStart(policies []Policy) string {
 	for i := range policies {
 		if policies[i].ApprovalBeforeStart {
@@ -37,8 +35,6 @@ func RequiredTemplates(policies []Policy) (names []string) {
 // only the name of a template that is not in the map, because a missing template stops the candidate anyway.
 //
 // routes are the candidate's Services. The webhook cannot know them yet and passes nil, which accepts a check of any workload.
-//
-//guard:i6
 func LacksTemplates(
 	policies []Policy, spec resolved.Spec, routes []v1alpha2.RoutedService, templates map[string]*v1alpha2.CheckTemplate,
 ) (policy string, problems []string) {
@@ -57,8 +53,6 @@ func LacksTemplates(
 }
 
 // LacksObservation returns the first policy that requires a longer observation than a spec has, with what to write.
-//
-//guard:i6
 func LacksObservation(policies []Policy, spec v1alpha2.ReleaseSpec) (policy string, problems []string) {
 	for i := range policies {
 		if minimum := policies[i].MinObservationSeconds; spec.ObservationSeconds < minimum {
@@ -73,8 +67,6 @@ func LacksObservation(policies []Policy, spec v1alpha2.ReleaseSpec) (policy stri
 //
 // For example, a template for Prometheus has periodSeconds 30, and the default failureThreshold 3. The spec must use it in
 // spec.checks.postPromotion, must not change the threshold, and needs an observation of at least 3 * 30 = 90 seconds.
-//
-//guard:i6
 func templateProblems(spec resolved.Spec, routes []v1alpha2.RoutedService, name string, template *v1alpha2.CheckTemplate) []string {
 	checks := cmp.Or(spec.Written.Checks, &v1alpha2.Checks{})
 	isPostPromotion := template != nil && runsAfterPromotion(template)
@@ -130,8 +122,6 @@ func defaultCheck(template *v1alpha2.CheckTemplate) v1alpha2.Check {
 }
 
 // minObservationSeconds is the time that a required check needs to fail. A Job needs none, because the observation waits for it.
-//
-//guard:i6
 func minObservationSeconds(template *v1alpha2.CheckTemplate) int32 {
 	check := defaultCheck(template)
 	if !runsAfterPromotion(template) || check.Job != nil {
@@ -167,8 +157,6 @@ func RequiredChecksOf(policies []Policy, templates []v1alpha2.CheckTemplate) (re
 }
 
 // runsAfterPromotion reports whether a required template belongs in spec.checks.postPromotion. That is the default for a query.
-//
-//guard:i6
 func runsAfterPromotion(template *v1alpha2.CheckTemplate) bool {
 	if template.Spec.Stage == "" {
 		return template.Spec.Prometheus != nil || template.Spec.API != nil

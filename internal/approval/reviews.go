@@ -31,8 +31,6 @@ func (p Policy) AcceptsReviews() bool {
 
 // VotesSuffice reports whether votes can promote a revision that lacks an attestation for these policies. A policy that
 // accepts code reviews asks for votes whenever its evidence is incomplete. But only an attestation can show a ticket.
-//
-//guard:i6
 func VotesSuffice(lacking ...Policy) bool {
 	insistsOnAttestation := func(p Policy) bool { return !p.AcceptsReviews() || p.Attestations.TicketPattern != "" }
 	return len(lacking) > 0 && !slices.ContainsFunc(lacking, insistsOnAttestation)
@@ -40,8 +38,6 @@ func VotesSuffice(lacking ...Policy) bool {
 
 // TrustedForReviews returns the attestations that code reviews need, as one policy. It has the images of all policies.
 // It has only the keys that are in each policy that accepts reviews, because a key can sign any review.
-//
-//guard:i6
 func TrustedForReviews(policies []Policy) Policy {
 	var names []string
 	trusted := &v1alpha2.Attestations{PublicKeys: AttestationKeys(policies), Manifests: true}
@@ -101,8 +97,6 @@ func NotStandard(r *v1alpha2.CodeReviews) string {
 //
 // For example, the rules qa and security of policy prod need one review each, and both name Bob and Carol. Bob and Carol
 // have reviewed commit 9f2c, but only Bob has reviewed 41d0. Rules is then [prod/qa], and Change is 41d0. So security needs a vote.
-//
-//guard:i6
 func CountReviews(policies []Policy, changes []v1alpha2.Change, teams map[string][]string, bots []string) *v1alpha2.CodeReviews {
 	e := newElectorate(policies, Subject{})
 	result := &v1alpha2.CodeReviews{}
@@ -153,8 +147,6 @@ func CountReviews(policies []Policy, changes []v1alpha2.Change, teams map[string
 
 // FirstUnlistedAuthor returns the first author of the changes that is neither in spec.people nor a trusted bot, or an empty string.
 // Such an account can be a coding agent, which writes what its reviewer asks for.
-//
-//guard:i6
 func FirstUnlistedAuthor(policies []Policy, changes []v1alpha2.Change, bots []string) string {
 	persons := indexPersons(policies)
 	for i := range changes {
@@ -167,8 +159,6 @@ func FirstUnlistedAuthor(policies []Policy, changes []v1alpha2.Change, bots []st
 
 // findUnlistedAuthor is FirstUnlistedAuthor for one change. If the Git host has named accounts with their IDs, only these
 // matter. The email addresses in commits prove nothing, because authors can choose them freely.
-//
-//guard:i6
 func (p personIndex) findUnlistedAuthor(c *v1alpha2.Change, bots []string) string {
 	authors := slices.DeleteFunc(slices.Clone(c.Authors), func(author string) bool {
 		_, id := attestation.SplitAccount(author)
@@ -195,8 +185,6 @@ func DescribeUnlistedAuthor(account string) string {
 
 // firstChangeWithTooFewReviews returns the index of the first entry of r.Changes whose reviewers give fewer
 // approvals than required, or -1.
-//
-//guard:i6
 func (e electorate) firstChangeWithTooFewReviews(r *v1alpha2.CodeReviews, requiredSeats int) int {
 	b := &ballot{electorate: e, subject: Subject{CodeReviews: r}}
 	b.addReviews()
@@ -214,8 +202,6 @@ func reasonSuffix(why string) string {
 }
 
 // reviewersOf returns the rules for which each review of a change counts.
-//
-//guard:i6
 func (e electorate) reviewersOf(c *v1alpha2.Change, teams map[string][]string) map[string][]string {
 	rulesByReviewer := map[string][]string{}
 	seen := map[string]bool{}
@@ -235,8 +221,6 @@ func (e electorate) reviewersOf(c *v1alpha2.Change, teams map[string][]string) m
 }
 
 // acceptsReviewer reports whether the rule accepts code reviews from the Git account with this ID, or from one of its teams.
-//
-//guard:i6
 func (r Rule) acceptsReviewer(id string, teams map[string][]string) bool {
 	if r.CodeReviews == nil {
 		return false
@@ -250,16 +234,12 @@ func (r Rule) acceptsReviewer(id string, teams map[string][]string) bool {
 }
 
 // deniesAsUnlisted reports whether a rule with codeReviews accepts only the reviewers in spec.people, and no policy lists this one.
-//
-//guard:i6
 func (e electorate) deniesAsUnlisted(r Rule, reviewer string) bool {
 	_, id := attestation.SplitAccount(reviewer)
 	return !r.CodeReviews.AllowUnlistedReviewers && e.persons.idByAccount[id] == ""
 }
 
 // wroteChange reports whether the person behind an account is an author of one change.
-//
-//guard:i6
 func (e electorate) wroteChange(c *v1alpha2.Change, account string) bool {
 	authors := make([]v1alpha2.Contributor, len(c.Authors))
 	for i, author := range c.Authors {
@@ -289,8 +269,6 @@ func (e electorate) explainMissingReviews(c *v1alpha2.Change, group seatGroup, c
 
 // addReviews adds the code reviews to the ballot, as approvals that count only for their change. A rejection by the same
 // person cancels a review like a vote.
-//
-//guard:i6
 func (b *ballot) addReviews() {
 	r := b.subject.CodeReviews
 	if r == nil || len(r.Rules) == 0 || b.unknownAuthor != "" {
@@ -317,8 +295,6 @@ func (b *ballot) addReviews() {
 }
 
 // forChange returns the ballot for one entry of reviewsByChange. Only a change with an unlisted author needs the extra approvals.
-//
-//guard:i6
 func (b *ballot) forChange(index int) *ballot {
 	if !b.subject.CodeReviews.Changes[index].AuthorsListed {
 		return b
@@ -336,8 +312,6 @@ func (b *ballot) forChange(index int) *ballot {
 // is ruled out only if spec.people lists the reviewer's ID, or the ID of a Git account of the approver. So this
 // function leaves out either the reviewers or the approvers without such an entry, whichever satisfies more required
 // approvals.
-//
-//guard:i6
 func (b *ballot) assignSeatsForChange(now time.Time, reviews []int) *seating {
 	listedReviews := slices.DeleteFunc(slices.Clone(reviews), func(review int) bool {
 		_, id := attestation.SplitAccount(b.votes[review].User)

@@ -29,8 +29,6 @@ const MaxVotes = 32
 // unsatisfiableRequirements simulates that every eligible user approves, and returns what is still missing.
 // The time for that grows fast with the number of required approvals, and the owner of a policy must not be
 // able to slow down the operator. So it does not simulate more required approvals than there can be votes.
-//
-//guard:i18
 func (b *ballot) unsatisfiableRequirements() []string {
 	if needed := b.totalSeats(); needed > MaxVotes {
 		return []string{fmt.Sprintf("the policies require %d approvals in total, and a Release can have only %d votes: "+
@@ -71,8 +69,6 @@ func (e *electorate) totalSeats() (seats int) {
 
 // unanimousBallot returns a ballot in which every eligible user approves. Rules with groups, RBAC or many
 // users are assumed to have enough people, and the same simulated approvers match all of them.
-//
-//guard:i18
 func (e *electorate) unanimousBallot() *ballot {
 	const (
 		digest        = "any"
@@ -118,8 +114,6 @@ func (e *electorate) unanimousBallot() *ballot {
 // possibleGroupMembers returns the users who are assumed to be in every group. Usually it simulates one user for each
 // required approval. But if spec.people lacks a commit author, only the users in spec.people can approve. It returns
 // those, if they are few.
-//
-//guard:i18
 func (e *electorate) possibleGroupMembers() (users []string) {
 	onlyListedUsersCanApprove := e.contributors.unlistedAccount != ""
 	if onlyListedUsersCanApprove && len(e.persons.idByAccount) <= 2*MaxVotes {

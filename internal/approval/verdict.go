@@ -48,8 +48,6 @@ const (
 )
 
 // SubjectOf returns a candidate of a Release as a Subject, without knowing whether its authors are complete.
-//
-//guard:i6
 func SubjectOf(st *v1alpha2.ReleaseStatus, c *v1alpha2.CandidateStatus) Subject {
 	s := Subject{
 		Digest:         c.Digest,
@@ -72,8 +70,6 @@ func SubjectOf(st *v1alpha2.ReleaseStatus, c *v1alpha2.CandidateStatus) Subject 
 
 // Concerns reports whether a vote is about this subject. A rejection stays with its revision, because
 // people can get a new digest for it without becoming authors.
-//
-//guard:i6
 func (s Subject) Concerns(v Vote) bool {
 	if v.Digest == s.Digest {
 		return true

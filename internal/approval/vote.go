@@ -49,8 +49,6 @@ type Vote struct {
 // ParseVote parses the value of a vote annotation. An approval is "sha256:" and 64 lower-case hex
 // digits. A rejection has "reject:" before that. No other form is accepted. The error is an
 // Explanation.
-//
-//guard:i6
 func ParseVote(value string) (Decision, string, error) {
 	if value == "" {
 		return "", "", Explanation{

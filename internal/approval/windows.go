@@ -70,8 +70,6 @@ type span struct {
 }
 
 // parseCalendar parses the windows. If it fails, problem names the field and says what to write.
-//
-//guard:i1
 func (w Windows) parseCalendar() (c calendar, problem string) {
 	zone, err := time.LoadLocation(w.TimeZone)
 	if err != nil || w.TimeZone == "Local" {
@@ -88,8 +86,6 @@ func (w Windows) parseCalendar() (c calendar, problem string) {
 }
 
 // parseSpans parses the windows in a field.
-//
-//guard:i1
 func parseSpans(field string, windows []Window) (all []span, problem string) {
 	for i, window := range windows {
 		s, problem := window.parseSpan()
@@ -107,8 +103,6 @@ const (
 )
 
 // parseSpan parses one window. If it fails, problem continues a sentence that begins with the path of the window.
-//
-//guard:i1
 func (w Window) parseSpan() (s span, problem string) {
 	s.Window = w
 	occursOnce := w.Schedule == "" && !w.From.IsZero() && w.From.Before(w.To)

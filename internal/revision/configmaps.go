@@ -63,8 +63,6 @@ const maxReadBytes = 8 << 20
 
 // ReadConfigMaps returns the data that Diff needs. get reads the ConfigMap with a name. The result lacks the snapshots that no longer
 // exist, and those after the first 8 MiB.
-//
-//guard:i18
 func ReadConfigMaps(before, after *Revision, get func(name string, into *corev1.ConfigMap) error) (ConfigMaps, error) {
 	data := ConfigMaps{}
 	size := 0

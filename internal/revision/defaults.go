@@ -14,8 +14,6 @@ var hiddenDefaults = kubedefaults.Hidden()
 // of Kubernetes. A version is nil if its revision lacks the section.
 //
 // It hides no difference. For example, if imagePullPolicy changes from Always to the default, both versions keep that field.
-//
-//guard:i1
 func (s Section) WithoutDefaults() (before, after any) {
 	before = jsondiff.Tree(s.before)
 	after = jsondiff.Tree(s.after)
@@ -24,8 +22,6 @@ func (s Section) WithoutDefaults() (before, after any) {
 }
 
 // removeDefaults changes two versions of the field with a name in place. One of them can be nil.
-//
-//guard:i1
 func removeDefaults(name string, before, after any) {
 	switch after := after.(type) {
 	case nil:
@@ -62,7 +58,6 @@ func removeDefaultsOfChildren(before, after map[string]any, nameOf func(key stri
 	}
 }
 
-//guard:i1
 func isDefault(parent, key string, object map[string]any) bool {
 	if parent == "spec" && key == "serviceAccount" { // the API server copies serviceAccountName into this deprecated field
 		return jsondiff.ValueOf(object[key]) == jsondiff.ValueOf(object["serviceAccountName"])

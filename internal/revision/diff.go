@@ -78,8 +78,6 @@ type ConfigMaps map[string]*corev1.ConfigMap
 //
 // If before is nil, and the Release has adopted a running application, Diff compares after with the adopted revision. It also
 // shows all fields of the adopted revision, because the approval makes that revision the rollback target.
-//
-//guard:i1
 func Diff(before, after *Revision, data ConfigMaps) (all []Section) {
 	oldIDs, oldFields := cmp.Or(before, after.AdoptedAndRunning()).splitIntoSections(data)
 	newIDs, newFields := after.splitIntoSections(data)
@@ -149,8 +147,6 @@ func Diff(before, after *Revision, data ConfigMaps) (all []Section) {
 }
 
 // compareFields compares two versions of a section. It leaves out the hash of a ConfigMap if its changed data says the same.
-//
-//guard:i1
 func compareFields(before, after map[string]any) []jsondiff.Difference {
 	if lacksData(before) || lacksData(after) { // all data of the other version would look new or removed
 		before = withoutData(before)

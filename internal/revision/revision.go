@@ -76,8 +76,6 @@ type Revision struct {
 
 // AdoptedAndRunning returns what approvers compare a first revision with: the adopted revision, without the templates that no Pod ran.
 // It is nil without an adopted revision.
-//
-//guard:i6
 func (r *Revision) AdoptedAndRunning() *Revision {
 	if r.Adopted == nil {
 		return nil
@@ -122,8 +120,6 @@ type Objects struct {
 }
 
 // New returns the revision of a spec. specHash is the digest.SpecHash of the spec as written.
-//
-//guard:i1
 func New(owner Owner, spec resolved.Spec, specHash string, objects Objects) Revision {
 	r := Revision{
 		Kind:      kind,
@@ -149,7 +145,6 @@ func New(owner Owner, spec resolved.Spec, specHash string, objects Objects) Revi
 	return r
 }
 
-//guard:i1
 func settingsOf(spec resolved.Spec) Settings {
 	settings := Settings(digest.ApprovedSpec(spec.Written))
 	settings.Checks = spec.Checks
@@ -171,8 +166,6 @@ func (r *Revision) ResolvedSpec() resolved.Spec {
 
 // Hash identifies what users wrote, with 32 lower-case hex digits. A new CheckTemplate does not change it, or each
 // stable Release would get a candidate. It includes the UID, so a Release never takes the Pods of another one for its own.
-//
-//guard:i1
 func (r *Revision) Hash() string {
 	hash := sha256.New()
 	fmt.Fprintf(hash, "%s %q %q %q", kind, r.UID, r.SpecHash, r.Sources)
@@ -231,8 +224,6 @@ func (r *Revision) Routes() (routes []v1alpha2.RoutedService) {
 
 // WithTemplates returns the revision with the Pod templates of deployed workloads, by workload name. Approvals then cover what
 // other admission controllers have added to them.
-//
-//guard:i1
 func (r Revision) WithTemplates(deployed map[string]corev1.PodTemplateSpec) Revision {
 	r.Workloads = slices.Clone(r.Workloads)
 	for name, template := range deployed {
@@ -245,8 +236,6 @@ func (r Revision) WithTemplates(deployed map[string]corev1.PodTemplateSpec) Revi
 
 // Render returns a copy of a workload that uses the snapshots and the image digests of the revision. Each Deployment and
 // CronJob of the operator gets its content from here.
-//
-//guard:i1
 func (r *Revision) Render(w *v1alpha2.Workload) *v1alpha2.Workload {
 	w = w.DeepCopy()
 	configcopy.Rewrite(w.Pod(), r.Config)

@@ -34,7 +34,6 @@ const (
 	maxObjects = 1 << 14
 )
 
-//guard:i18
 func checkSize(content []byte) error {
 	if len(content) > maxBytes || bytes.Count(content, []byte("{")) > maxObjects {
 		return fmt.Errorf("it has more than %d KiB or %d JSON objects; move large values into ConfigMaps", maxBytes>>10, maxObjects)
@@ -46,8 +45,6 @@ func checkSize(content []byte) error {
 }
 
 // Seal computes the digest. It returns an error if the revision lacks its owner, is too large, or has no canonical JSON.
-//
-//guard:i1
 func (r *Revision) Seal() (*Stored, error) {
 	if slices.Contains([]string{r.Cluster, r.Namespace, r.Name, r.UID}, "") {
 		return nil, fmt.Errorf("its Release is not known: %+v", r.Owner)
@@ -64,8 +61,6 @@ func (r *Revision) Seal() (*Stored, error) {
 
 // Decode reads the data of a ControllerRevision or the content in an AuditRecord. The data can have any notation, because
 // the API server and backup tools encode it again. Compare the Digest of the result with the one that you expect.
-//
-//guard:i1
 func Decode(data []byte) (*Stored, error) {
 	if err := checkSize(data); err != nil {
 		return nil, err
@@ -96,8 +91,6 @@ func ObjectName(release, digest string) string {
 }
 
 // Status returns what the status of a Release keeps of a promoted revision. The caller adds the color and the Services.
-//
-//guard:i1
 func (s *Stored) Status() v1alpha2.RevisionStatus {
 	spec := &s.Spec
 	status := v1alpha2.RevisionStatus{

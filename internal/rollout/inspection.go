@@ -192,8 +192,6 @@ func (i *inspection) findServicesThatLeadElsewhere() {
 }
 
 // findRouteFaults reports a listed Service without a workload, and a blue/green workload without a Service.
-//
-//guard:i4
 func (i *inspection) findRouteFaults() {
 	for _, ref := range i.in.SpecServices() {
 		if i.in.ServicesExist() && world.DeploymentNamed(ref.Workload, i.in.Spec.Contents()) == nil {
@@ -260,8 +258,6 @@ func (i *inspection) findForeignBackends() {
 }
 
 // findImageFaults reports images without a digest if a policy requires digests.
-//
-//guard:i1
 func (i *inspection) findImageFaults() {
 	policy := approval.RequiresImageDigests(i.in.Policies)
 	if policy == "" {
@@ -274,8 +270,6 @@ func (i *inspection) findImageFaults() {
 
 // findSecurityFaults keeps Pods from starting that a policy does not allow. Admission
 // denies them as well, but a policy may be newer than the spec.
-//
-//guard:i1
 func (i *inspection) findSecurityFaults() {
 	level, policy := approval.RequiresPodSecurity(i.in.Policies)
 	if level == "" {
@@ -305,7 +299,6 @@ func (i *inspection) findConfigFaults() {
 	}
 }
 
-//guard:i1
 func (i *inspection) findServiceFaults(svc *world.Service) {
 	const (
 		unusablePreview = "Service %s cannot be the preview of Service %s, because %s"
@@ -348,8 +341,6 @@ func (i *inspection) findServiceFaults(svc *world.Service) {
 
 // findPortFaults reports a number in services[].ports that the manifest of the Service lacks. Otherwise, a
 // mistyped number would turn off the test of the port that people meant.
-//
-//guard:i8
 func (i *inspection) findPortFaults(ref v1alpha2.RoutedService, svc *world.Service) {
 	for _, number := range ref.Ports {
 		hasNumber := func(port corev1.ServicePort) bool { return port.Port == number }
@@ -363,8 +354,6 @@ func (i *inspection) findPortFaults(ref v1alpha2.RoutedService, svc *world.Servi
 
 // previewTaken reports whether a preview Service has another use. The spec alone cannot show this,
 // because the active revision can have other Services.
-//
-//guard:i13
 func (i *inspection) previewTaken(svc *world.Service) bool {
 	return slices.ContainsFunc(i.in.Services, func(other world.Service) bool {
 		return other.Name != svc.Name && (other.Name == svc.Preview.Name || other.Preview.Name == svc.Preview.Name)

@@ -19,8 +19,6 @@ const labelTime = 10 * time.Second
 func labelDeadline(in *world.World) time.Time { return in.Release.CreationTimestamp.Add(labelTime) }
 
 // awaitsNamespaceLabel reports whether a new Release only waits until the admission policies protect its namespace.
-//
-//guard:i1
 func awaitsNamespaceLabel(in *world.World) bool {
 	isNew := in.Release.Status.Active == nil && in.Now.Before(labelDeadline(in))
 	return isNew && !in.Namespace.Passed && in.Namespace.BlockingObject == ""
@@ -28,8 +26,6 @@ func awaitsNamespaceLabel(in *world.World) bool {
 
 // withoutUnprotectedPods removes the writes that would start Pods before the admission policies protect them. That includes
 // the copy of an adopted Deployment, which no fault stops.
-//
-//guard:i1
 func withoutUnprotectedPods(in *world.World, d effect.Decision) effect.Decision {
 	if !in.Namespace.Passed && in.Release.Status.Active == nil {
 		d.Actions = slices.DeleteFunc(d.Actions, func(a effect.Action) bool {
@@ -42,8 +38,6 @@ func withoutUnprotectedPods(in *world.World, d effect.Decision) effect.Decision 
 
 // findNamespaceFaults keeps a candidate from using objects that no admission policy protected. The revision hash and
 // the names of copies follow from the Release, so people can compute them before the namespace has its label.
-//
-//guard:i1
 func (i *inspection) findNamespaceFaults() {
 	owner := configcopy.Owner{Namespace: i.in.Release.Namespace, Name: i.in.Release.Name, UID: string(i.in.Release.UID)}
 	untrusted := i.in.Namespace.UntrustedNames

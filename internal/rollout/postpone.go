@@ -31,8 +31,6 @@ const (
 // quickly needs three writes: at the gate, before the switch, and after it.
 //
 // After a crash, the next decision finds the same facts, with later times.
-//
-//guard:i9
 func Postpone(in *world.World, d effect.Decision) (later effect.Decision, postponed bool) {
 	was := in.Release.Status
 	later = effect.Decision{Status: was, Checks: d.Checks, WakeAt: d.WakeAt}
@@ -59,8 +57,6 @@ func isStalled(status v1alpha2.ReleaseStatus) bool {
 
 // onlyCompletesPromotion reports whether the Services of a promotion have moved, and the observation is about to begin. The
 // write then waits for the endpoints and the first results of the checks.
-//
-//guard:i9
 func onlyCompletesPromotion(was v1alpha2.ReleaseStatus, d effect.Decision) bool {
 	sw := d.Status.Switch
 	if !was.Switch.IsPatchingServices() || sw.Epoch != was.Switch.Epoch {
@@ -75,8 +71,6 @@ func onlyCompletesPromotion(was v1alpha2.ReleaseStatus, d effect.Decision) bool 
 }
 
 // onlyStartsCandidate reports whether a decision only prepares or tests a candidate.
-//
-//guard:i9
 func onlyStartsCandidate(was v1alpha2.ReleaseStatus, d effect.Decision) bool {
 	next := d.Status
 	isStarting := next.Candidate != nil && (next.Phase == v1alpha2.PhasePreparing || next.Phase == v1alpha2.PhaseTesting)
@@ -88,8 +82,6 @@ func onlyStartsCandidate(was v1alpha2.ReleaseStatus, d effect.Decision) bool {
 }
 
 // candidateIsFoundAgain reports whether the next decision finds the same candidate without a new status.
-//
-//guard:i9
 func candidateIsFoundAgain(was, next v1alpha2.ReleaseStatus) bool {
 	if slices.ContainsFunc(next.Checks, func(check v1alpha2.CheckStatus) bool { return check.Job != nil }) {
 		return false
@@ -105,8 +97,6 @@ func candidateIsFoundAgain(was, next v1alpha2.ReleaseStatus) bool {
 }
 
 // onlyCandidateDiffers ignores the fields that each decision computes again.
-//
-//guard:i9
 func onlyCandidateDiffers(was, next v1alpha2.ReleaseStatus) bool {
 	same := next
 
@@ -155,8 +145,6 @@ func withoutProgress(c v1alpha2.CandidateStatus) v1alpha2.CandidateStatus {
 }
 
 // needsStatusFirst reports whether the status has to be written before an action.
-//
-//guard:i9
 func needsStatusFirst(action effect.Action) bool {
 	switch a := action.(type) {
 	case effect.ApplyDeployment:

@@ -73,8 +73,6 @@ const maxEdits = 4096
 
 // Compare lists the changes between two revisions. before is nil for the first one. A ConfigMap that data lacks is one Change
 // without a key.
-//
-//guard:i1
 func Compare(before, after *revision.Revision, data revision.ConfigMaps) []Change {
 	sections := revision.Diff(before, after, data)
 	before = cmp.Or(before, after.AdoptedAndRunning())
@@ -116,7 +114,6 @@ func tagsOf(r *revision.Revision) (tags []string) {
 	return tags
 }
 
-//guard:i1
 func (c *comparison) addSection(section revision.Section) {
 	switch section.Kind {
 	case revision.SectionConfigMap:
@@ -161,8 +158,6 @@ func stateOfField(field jsondiff.Difference) State {
 }
 
 // addConfigMap adds a Change for each key, and one for all other fields.
-//
-//guard:i1
 func (c *comparison) addConfigMap(section revision.Section) {
 	hasOtherFields := false
 	for _, field := range section.Changes {
@@ -195,8 +190,6 @@ func (e Edit) state() State {
 
 // editsOf returns the changed lines of a text that has several, or the changed items of a list, and otherwise the whole value. It
 // returns at least one Edit.
-//
-//guard:i1
 func editsOf(position string, field jsondiff.Difference) (edits []Edit) {
 	for _, hunk := range CompareLines(field, 0) {
 		edits = append(edits, editsOfHunk(position, "line", hunk)...)
@@ -213,7 +206,6 @@ func editsOf(position string, field jsondiff.Difference) (edits []Edit) {
 	return edits
 }
 
-//guard:i1
 func editsOfHunk(position, unit string, hunk textdiff.Hunk) (edits []Edit) {
 	removed := map[int]string{}
 	var first, last textdiff.Line // of the current block
@@ -245,8 +237,6 @@ func editsOfHunk(position, unit string, hunk textdiff.Hunk) (edits []Edit) {
 func indentOf(line string) int { return len(line) - len(strings.TrimLeft(line, " \t")) }
 
 // compareItems compares a list such as args, with one item in each line. It returns nil for other values.
-//
-//guard:i1
 func compareItems(field jsondiff.Difference) []textdiff.Hunk {
 	before, wasList := itemsAsLines(field.Before)
 	after, isList := itemsAsLines(field.After)
@@ -267,8 +257,6 @@ func itemsAsLines(list jsondiff.Value) (text string, isList bool) {
 }
 
 // CompareLines compares a field line by line. It returns nil unless the field is a text with several lines, and not too many.
-//
-//guard:i1
 func CompareLines(field jsondiff.Difference, context int) []textdiff.Hunk {
 	before, wasText := field.Before.Text()
 	after, isText := field.After.Text()
@@ -285,8 +273,6 @@ func joinPhrases(phrases ...string) string {
 }
 
 // addSecret names the keys that differ. A revision has only hashes of their values.
-//
-//guard:i1
 func (c *comparison) addSecret(section revision.Section) {
 	change := Change{Kind: Secret, Name: "Secret " + section.Object, State: stateOf(section), Count: 1}
 	for _, field := range section.Changes {
@@ -299,8 +285,6 @@ func (c *comparison) addSecret(section revision.Section) {
 }
 
 // addImageDigests adds the tags that stand for other content. The digest of a new tag is part of the change of that image.
-//
-//guard:i1
 func (c *comparison) addImageDigests(section revision.Section) {
 	for _, field := range section.Changes {
 		tag := strings.Join(field.Keys(), "")
@@ -319,8 +303,6 @@ func (c *comparison) addImageDigests(section revision.Section) {
 }
 
 // addFields adds a Change for each variable, image, volume or other subject that has changed fields.
-//
-//guard:i1
 func (c *comparison) addFields(section revision.Section) {
 	indexOf := map[subject]int{}
 	for _, f := range changedFields(section) {
@@ -360,8 +342,6 @@ func (c *comparison) followsGeneratedName(f field) bool {
 }
 
 // mergePlaces makes one Change of those that differ only in their place, such as an image that two workloads run.
-//
-//guard:i1
 func mergePlaces(changes []Change) (merged []Change) {
 	indexOf := map[string]int{}
 	for _, change := range changes {

@@ -26,8 +26,6 @@ type field struct {
 }
 
 // changedFields returns the fields of a section that differ, without the defaults of a new container or probe.
-//
-//guard:i1
 func changedFields(section revision.Section) (fields []field) {
 	before, after := section.WithoutDefaults()
 	containerStates := map[string]State{}
@@ -85,8 +83,6 @@ func (f field) containerField() string {
 func (f field) containerID() string { return strings.Join(f.keys[:len(f.keys)-len(f.inPod)+3], " ") }
 
 // onlyMakesRoom reports whether the order of a list differs only because an item was inserted. That item is a change of its own.
-//
-//guard:i1
 func (f field) onlyMakesRoom() bool {
 	if f.lastKey() != jsondiff.OrderKey {
 		return false
@@ -113,8 +109,6 @@ type subject struct {
 //	spec.containers[app].env[LOG_LEVEL].value      LOG_LEVEL
 //	spec.containers[app].resources.limits.memory   resources, in container app  limits.memory
 //	spec.volumes[cache].emptyDir                   volume cache                 emptyDir
-//
-//guard:i1
 func (f field) findSubject(section revision.Section, names placeNames) (found subject, position string) {
 	place := names.ofSection(section)
 	within := func(keys []string, depth int) string { return strings.Join(keys[min(depth, len(keys)):], ".") }

@@ -19,8 +19,6 @@ import (
 // no difference at all. So each Pod and each container is compared with its counterpart in the earlier revision, whatever its name.
 
 // comparePrivileges warns of each privilege that a Pod gains, and of each readiness probe that it loses.
-//
-//guard:i1
 func (w *warnings) comparePrivileges(before, after []pod) {
 	isGone := func(old pod) bool { return !slices.ContainsFunc(after, old.hasSamePlace) }
 	for _, p := range after {
@@ -40,7 +38,6 @@ func (w *warnings) comparePrivileges(before, after []pod) {
 
 func (p pod) hasSamePlace(other pod) bool { return p.place == other.place }
 
-//guard:i1
 func (w *warnings) comparePods(before, after pod) {
 	oldContainers := before.containers()
 	newContainers := after.containers()
@@ -80,8 +77,6 @@ func (p pod) containers() (all []podContainer) {
 }
 
 // counterpartOf returns the container that is most like another, or else the first. The name counts least.
-//
-//guard:i1
 func counterpartOf(container podContainer, others []podContainer) podContainer {
 	if len(others) == 0 {
 		return podContainer{}
@@ -123,8 +118,6 @@ func kindOfProbe(probe *corev1.Probe) string {
 }
 
 // compareFields compares two values that have a path within a Pod template.
-//
-//guard:i1
 func (w *warnings) compareFields(place string, path []string, before, after any) {
 	for _, change := range jsondiff.Compare("", before, after) {
 		keys := slices.Concat(path, change.Keys())
@@ -155,8 +148,6 @@ var strictValues = map[string]jsondiff.Value{
 }
 
 // widensPrivileges reports whether a field can give a Pod more privileges. In doubt, it does.
-//
-//guard:i1
 func (f field) widensPrivileges() bool {
 	key := f.lastKey()
 	if key == jsondiff.OrderKey {

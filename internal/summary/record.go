@@ -13,8 +13,6 @@ import (
 const maxRecordedKeys = 1000
 
 // KeysToRecord returns what an AuditRecord keeps of the changes of ConfigMaps. It has lines of at most lineBytes together.
-//
-//guard:i22
 func KeysToRecord(changes []Change, lineBytes int) (keys []record.ChangedKey) {
 	for _, change := range changes {
 		if change.ConfigMap == "" {

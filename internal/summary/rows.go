@@ -47,8 +47,6 @@ type block struct {
 }
 
 // rank orders the short list. An author can add any number of harmless lines, so changed and removed values come before them.
-//
-//guard:i1
 func (b block) rank() int {
 	state := b.change.State
 	if len(b.edits) > 0 {
@@ -63,7 +61,6 @@ func (b block) rank() int {
 	return 0
 }
 
-//guard:i1
 func blocksOf(change *Change) (blocks []block) {
 	if len(change.Edits) == 0 || change.Kind == Secret {
 		return []block{{change: change}}
@@ -85,8 +82,6 @@ func (s Summary) Rows() []Row {
 }
 
 // shortList also counts the changed values that the rows do not show in full.
-//
-//guard:i1
 func shortList(changes []Change) (rows []Row, leftOut int) {
 	var blocks []block
 	for i, change := range changes {
@@ -128,8 +123,6 @@ func shortList(changes []Change) (rows []Row, leftOut int) {
 }
 
 // RowsWithoutValues has one Row for each Change, for readers who need no right to read the namespace. It has no values except images.
-//
-//guard:i1
 func (s Summary) RowsWithoutValues() (rows []Row) {
 	for i, change := range s.Changes {
 		switch {
@@ -190,8 +183,6 @@ func (c Change) rowOf(edits []Edit) Row {
 }
 
 // withoutIndent removes an indentation that both values have, unless nothing would remain of a value.
-//
-//guard:i1
 func (e Edit) withoutIndent(indent string) Edit {
 	isIndented := func(value string) bool { return value == "" || (strings.HasPrefix(value, indent) && value != indent) }
 	if isIndented(e.Before) && isIndented(e.After) {
@@ -217,8 +208,6 @@ func lineOf(kind Kind, edit Edit) Line {
 
 // shortenValues fits two values into a line each. It cuts off what both begin with, so that their first difference stays.
 // isCut is true if they also differ in the ends that it cuts off.
-//
-//guard:i1
 func shortenValues(kind Kind, before, after string) (shortBefore, shortAfter string, isCut bool) {
 	if repository := imageref.Parse(after).Name; kind == Image && repository == imageref.Parse(before).Name {
 		before = strings.TrimPrefix(before, repository+":")

@@ -160,8 +160,6 @@ func titleOf(before, after *revision.Revision) string {
 }
 
 // countChanges returns, for example, "1 image, 2 settings, 1 Secret".
-//
-//guard:i1
 func countChanges(changes []Change) string {
 	counts := map[Kind]int{}
 	for _, change := range changes {

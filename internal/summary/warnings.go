@@ -38,8 +38,6 @@ func (w *warnings) add(place, format string, args ...any) {
 }
 
 // findWarnings says in which ways a revision may do more than the one before, or is watched less. before is nil for the first revision.
-//
-//guard:i1
 func findWarnings(before, after *revision.Revision) (sentences []string) {
 	adopts := before == nil && after.Adopted != nil
 	before = cmp.Or(before, after.AdoptedAndRunning())
@@ -93,8 +91,6 @@ var effectOfStrategy = map[v1alpha2.Strategy]string{
 }
 
 // compareWorkloads warns of each workload that a promotion adds or removes, or whose strategy it changes.
-//
-//guard:i1
 func (w *warnings) compareWorkloads(before, after *revision.Revision) {
 	for _, workload := range after.Workloads {
 		place := w.names.ofWorkload(&workload)
@@ -132,8 +128,6 @@ const removesService = "Removes Service %s from the Release, so it is no longer 
 	"and will be deleted if the chart no longer has it"
 
 // compareRoutes warns of each Service that a promotion adds, retargets or removes.
-//
-//guard:i4
 func (w *warnings) compareRoutes(before, after *revision.Revision) {
 	oldBackends := w.describeBackends(before)
 	newBackends := w.describeBackends(after)
@@ -171,7 +165,6 @@ type pod struct {
 	corev1.PodTemplateSpec
 }
 
-//guard:i1
 func (w *warnings) podsOf(r *revision.Revision) (pods []pod) {
 	for _, workload := range r.Workloads {
 		pods = append(pods, pod{w.names.ofWorkload(&workload), *r.AsWritten(&workload).Pod()})
@@ -193,8 +186,6 @@ func (w *warnings) podsOf(r *revision.Revision) (pods []pod) {
 
 // compareAccess warns of each ServiceAccount, Secret and image that a Pod did not have. It compares a new workload or pre-promotion
 // Job with all earlier Pods.
-//
-//guard:i1
 func (w *warnings) compareAccess(before, after []pod) {
 	for _, p := range after {
 		earlier := slices.DeleteFunc(slices.Clone(before), func(old pod) bool { return old.place != p.place })
@@ -214,8 +205,6 @@ func (w *warnings) compareAccess(before, after []pod) {
 }
 
 // describeAccess returns the warnings that the Pod gets if all its access is new.
-//
-//guard:i1
 func (p pod) describeAccess() []string {
 	account := cmp.Or(p.Spec.ServiceAccountName, p.Spec.DeprecatedServiceAccount, "default")
 	access := []string{"Runs with the permissions of another account: ServiceAccount " + account}
@@ -230,7 +219,6 @@ func (p pod) describeAccess() []string {
 	return access
 }
 
-//guard:i1
 func (w *warnings) compareSafetyNet(before, after *revision.Revision) {
 	if after.Spec.Irreversible && !before.Spec.Irreversible {
 		w.add(application, "Is marked as irreversible, so there is no automatic rollback")
@@ -242,8 +230,6 @@ func (w *warnings) compareSafetyNet(before, after *revision.Revision) {
 }
 
 // findWhatCanChange warns of each thing that the approval does not fix, also if the earlier revision had it too.
-//
-//guard:i1
 func (w *warnings) findWhatCanChange(r *revision.Revision) {
 	for _, image := range imageref.All(r.ResolvedSpec(), r.Images) {
 		if imageref.Parse(image).Digest == "" {
@@ -263,8 +249,6 @@ func (w *warnings) findWhatCanChange(r *revision.Revision) {
 
 // A Pod does not say which data it has read at its start. So an author can edit a ConfigMap, add the Release, and have that edit count as
 // the running version. doubtAdoptedConfig sends the approvers to the whole data.
-//
-//guard:i1
 func (w *warnings) doubtAdoptedConfig(adopted *revision.Revision) {
 	var names []string
 	for _, config := range adopted.Config {
@@ -297,7 +281,6 @@ func (w *warnings) findDowntime(before, after *revision.Revision) {
 	}
 }
 
-//guard:i1
 func (w *warnings) inspectSection(section revision.Section) {
 	if len(section.Changes) == 0 {
 		return
@@ -310,7 +293,6 @@ func (w *warnings) inspectSection(section revision.Section) {
 	}
 }
 
-//guard:i1
 func (w *warnings) inspectJob(section revision.Section) {
 	place := w.names.ofSection(section)
 	isUnusual := func(f field) bool { return f.containerField() != "image" && !f.onlyMakesRoom() } // compareAccess warns of a new image
@@ -323,8 +305,6 @@ func (w *warnings) inspectJob(section revision.Section) {
 }
 
 // inspectChecks warns of each check that is removed or changed. Whether a changed check is weaker, only a person can tell.
-//
-//guard:i1
 func (w *warnings) inspectChecks(fields []field) {
 	type checkID struct{ stage, name string }
 	states := map[checkID]State{}

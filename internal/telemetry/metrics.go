@@ -182,8 +182,6 @@ func measureSwitch(rel *v1alpha2.Release, before *v1alpha2.SwitchStatus) {
 }
 
 // updateGauges updates the gauges of a Release. It also works for the first decision after a restart.
-//
-//guard:metrics
 func (r *Reporter) updateGauges(rel *v1alpha2.Release) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -233,8 +231,6 @@ func deleteLabeledSeries(name types.NamespacedName, was seriesLabels) {
 }
 
 // deleteSeries removes the series of a deleted Release.
-//
-//guard:metrics
 func (r *Reporter) deleteSeries(name types.NamespacedName) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

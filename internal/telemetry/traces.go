@@ -40,8 +40,6 @@ const startTimesLimit = 4
 
 // NewTraces returns a client for an OTLP collector. The environment variables
 // OTEL_EXPORTER_OTLP_* set other options, such as headers and certificates.
-//
-//guard:metrics
 func NewTraces(ctx context.Context, endpoint, cluster, version string) (*Traces, error) {
 	u, err := url.Parse(endpoint)
 	isHTTP := err == nil && (u.Scheme == "http" || u.Scheme == "https")
@@ -224,8 +222,6 @@ type spanPosition struct {
 }
 
 // underRootSpan returns the trace of a revision, with the root span as parent.
-//
-//guard:metrics
 func underRootSpan(rel *v1alpha2.Release, revisionNumber int64) spanPosition {
 	sum := sha256.Sum256(fmt.Appendf(nil, "countersign/release/%s/%d", rel.UID, revisionNumber))
 	position := spanPosition{trace: trace.TraceID(sum[:16])}

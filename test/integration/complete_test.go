@@ -152,7 +152,7 @@ func (s *stage) without(t *testing.T, e expression, rules []rule) {
 		}
 	}
 	if rules[0].doubled {
-		t.Log("other expressions refuse the same requests") // test/mutants counts these separately
+		t.Log("other expressions refuse the same requests")
 		return
 	}
 	t.Errorf("without this expression, all requests are still refused:\n%s", strings.Join(refusals, "\n"))

@@ -71,9 +71,4 @@
 // test prints the violated invariant and the last writes. TestReplay repeats one seed and
 // prints all writes. A seed gives other events after a change of the model, so it cannot keep a bug
 // from returning. If a seed finds a bug, add a test to the package that had the bug.
-//
-// This command changes conditions in the code one at a time, and lists those that the simulation does
-// not notice:
-//
-//	hack/run mutants -in internal/rollout -by test/simulation
 package simulation

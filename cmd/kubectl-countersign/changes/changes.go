@@ -235,8 +235,6 @@ func (o *Options) readTeams(ctx context.Context, host host, kind string, h *hist
 // acceptedReviewers returns the people who approved a change, or why no review counts. A review does not count
 // if the reviewer could have written the change under another name. Call it after resolveAuthors, which
 // can set whyAuthorUnknown.
-//
-//guard:i6
 func (o Options) acceptedReviewers(c *change) (accounts []string, note string) {
 	if c.whyAuthorUnknown != "" {
 		return o.onlyPeople(c.reviewers), c.whyAuthorUnknown
@@ -258,8 +256,6 @@ func (o Options) acceptedReviewers(c *change) (accounts []string, note string) {
 
 // findImageUpdate reports whether only bots wrote h.changes[i], and replaced only versions. For another change
 // of bots, whyNot says why it needs a review. Call it before resolveAuthors, which can set whyAuthorUnknown.
-//
-//guard:i6
 func (o Options) findImageUpdate(ctx context.Context, h *history, i int) (u Update, isUpdate bool, whyNot string) {
 	c := h.changes[i]
 	isOldest := i+1 == len(h.changes)
@@ -296,8 +292,6 @@ func (o Options) isTrustedBot(account string) bool {
 }
 
 // isReviewedBotChange reports whether only independent bots wrote a change, and a person has approved it.
-//
-//guard:i6
 func (o Options) isReviewedBotChange(c *change) bool {
 	hasOtherAuthor := slices.ContainsFunc(c.accounts, func(account string) bool { return !attestation.IsIndependentBot(account, o.Bots) })
 	onlyBotsWrote := len(c.accounts) > 0 && !hasOtherAuthor && !c.fromFork

@@ -100,8 +100,6 @@ func (dir checkout) gitWithEnv(ctx context.Context, env []string, args ...string
 }
 
 // isMergeResult reports whether a commit has the same files as a merge of the head into the base. It needs Git 2.38.
-//
-//guard:i6
 func (dir checkout) isMergeResult(ctx context.Context, base, head, result string) bool {
 	want, err := dir.git(ctx, "merge-tree", "--write-tree", "--end-of-options", base, head)
 	have, _ := dir.git(ctx, "rev-parse", "--verify", "--end-of-options", result+"^{tree}")
@@ -115,8 +113,6 @@ func (dir checkout) listChangedFiles(ctx context.Context, from, to string) (stri
 
 // A pipeline checks out one commit after the other to render it. A committed file COMMIT.yaml can then end up among the renderings,
 // even if a later commit deletes it. findTrackedRenderings returns the changes for which any commit has such a file.
-//
-//guard:i6
 func (h *history) findTrackedRenderings(ctx context.Context) (map[string]bool, error) {
 	pattern := "*" + strings.Repeat("[0-9a-f]", len(h.head)) + ".yaml"
 	files, err := h.dir.git(ctx, "--no-literal-pathspecs", "log", "--full-history", "-m", "--root", "--no-renames",
@@ -136,8 +132,6 @@ var renderedImage = regexp.MustCompile(`image"?: *["']?[\w.:/-]*?(?::(\w[\w.-]*)
 
 // changesOnlyVersions reports whether a commit only replaces tags and digests that the rendered manifests have. Equal
 // manifests do not prove that, because a bot could write something that only a later commit turns on.
-//
-//guard:i6
 func (dir checkout) changesOnlyVersions(ctx context.Context, c *change, paths []string, rendered []byte) bool {
 	versions := map[string]bool{}
 	for _, m := range renderedImage.FindAllSubmatch(rendered, -1) {

@@ -161,7 +161,6 @@ func (g *gitea) listPushesTo(ctx context.Context, branch string) iter.Seq[push] 
 	return slices.Values(slices.DeleteFunc(slices.Clone(g.readPushes(ctx, g.name)), func(p push) bool { return p.branch != branch }))
 }
 
-//guard:i6
 func (g *gitea) findPullRequests(ctx context.Context, _ *change, arrival *push) (requests []*pullRequest, onlyMerged bool) {
 	if arrival == nil {
 		return nil, false

@@ -265,8 +265,6 @@ func (g *gitLab) readPullRequest(ctx context.Context, m gitLabRequest) *pullRequ
 
 // findObjectors returns the members who have requested changes, and have not approved afterward. It reads the notes, because
 // the author can remove such a person from the reviewers of the merge request.
-//
-//guard:i6
 func (g *gitLab) findObjectors(details gitLabDetails, approvals []review) (accounts []string) {
 	for _, note := range details.Notes.Nodes {
 		account := note.Author.accountName()

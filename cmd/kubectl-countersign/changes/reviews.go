@@ -14,8 +14,6 @@ import (
 
 // findReviewers returns who approved a change that the host has merged, or why there is no reviewer. If
 // several pull requests have brought it to the branch, a reviewer must have approved each of them.
-//
-//guard:i6
 func (h *history) findReviewers(
 	ctx context.Context, host host, c *change, requests []*pullRequest, arrival *push,
 ) (accounts []string, note string) {
@@ -36,8 +34,6 @@ func (h *history) findReviewers(
 }
 
 // findApprovers returns the people who saw what the merge of one pull request has changed, and why another review does not count.
-//
-//guard:i6
 func (h *history) findApprovers(ctx context.Context, host host, c *change, r *pullRequest, arrival *push) (accounts []string, note string) {
 	if len(r.objectors) > 0 {
 		return nil, r.objectors[0] + " has requested changes in its pull request, and has not approved it since"
@@ -74,8 +70,6 @@ func (h *history) findApprovers(ctx context.Context, host host, c *change, r *pu
 }
 
 // listMergedChange returns the files that the merge of a pull request has changed. It fails if the branch got anything else.
-//
-//guard:i6
 func (h *history) listMergedChange(ctx context.Context, c *change, r *pullRequest, arrival *push) (string, error) {
 	// A rebase drops merge commits, so its result can have other files.
 	if h.dir.isMergeResult(ctx, arrival.before, r.head, arrival.after) {
@@ -89,8 +83,6 @@ func (h *history) listMergedChange(ctx context.Context, c *change, r *pullReques
 
 // commitsOfReview returns the commit that a review is for. If the host does not name that commit, the result has the head at
 // the time of the review and all later heads, because hosts list pushes with a delay.
-//
-//guard:i6
 func (r *pullRequest) commitsOfReview(v review) (commits []string) {
 	if v.commit != "" {
 		wasHead := v.commit == r.head || !r.firstPushOf(v.commit).IsZero()
@@ -123,8 +115,6 @@ func (r *pullRequest) firstPushOf(commit string) time.Time {
 //
 // For example, values.yaml has a block for staging. A developer branches, and changes one line in that block. Meanwhile, another
 // commit adds an equal block for production. Git can then apply the line to the new block, without a conflict.
-//
-//guard:i6
 func (h *history) checkShownChange(ctx context.Context, host host, r *pullRequest, arrival *push, commit, merged string) string {
 	showsOtherChange := func(base string) bool {
 		shown, err := h.listShownChange(ctx, host, base, commit)
@@ -150,8 +140,6 @@ func (h *history) checkShownChange(ctx context.Context, host host, r *pullReques
 //
 // For example, a pull request into main has the commits x and y. On Tuesday, a user pushes x to main. The host now shows
 // only y, but a reviewer can have seen x and y together, in which y cancels a part of x.
-//
-//guard:i6
 func (r *pullRequest) listOtherBases(ctx context.Context, host host, arrival *push, head string) (commits []string, areKnown bool) {
 	shownSince := slices.MaxFunc([]time.Time{r.openedAt, r.firstPushOf(head)}, time.Time.Compare)
 	if !r.baseChangedAt.Before(shownSince) {
@@ -169,8 +157,6 @@ func (r *pullRequest) listOtherBases(ctx context.Context, host host, arrival *pu
 }
 
 // listHeadsSince returns the commits that a branch has had since a time. Its pushes are sorted with the latest first.
-//
-//guard:i6
 func listHeadsSince(pushes iter.Seq[push], since time.Time) (commits []string) {
 	for p := range pushes {
 		commits = append(commits, p.after)
@@ -197,8 +183,6 @@ func pushesBefore(pushes iter.Seq[push], last push) iter.Seq[push] {
 
 // listShownChange returns the files that a host shows for a pull request: the difference from the merge base to the head. It fails
 // if there are several merge bases, because the host can have chosen any of them.
-//
-//guard:i6
 func (h *history) listShownChange(ctx context.Context, host host, base, head string) (string, error) {
 	mergeBase, err := h.findMergeBase(ctx, host, base, head)
 	if err != nil {
@@ -230,8 +214,6 @@ func (h *history) findMergeBase(ctx context.Context, host host, base, head strin
 // dropUpdaters removes the people who only pressed "Update branch" from the authors of a reviewed change. The pull request showed
 // the same change before and after each of their pushes. If Git had to merge a file, the person who pressed the button stays an
 // author, because they can have moved a line to another place.
-//
-//guard:i6
 func (h *history) dropUpdaters(ctx context.Context, host host, c *change, r *pullRequest, base string) {
 	opener := r.accounts[0]
 	canBeUpdate := func(p push) bool { return p.account != opener && p.before != "" }

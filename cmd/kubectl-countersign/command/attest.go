@@ -166,8 +166,6 @@ func (p *plugin) warnOfUnknownAuthors(warnings []string) {
 }
 
 // changesWithImageUpdates returns the changes, and marks those in which a bot has changed only images of one Release.
-//
-//guard:i6
 func (o attestOptions) changesWithImageUpdates(found changes.Result, release string) []v1alpha2.Change {
 	formOfRelease := func(rendered []byte) json.RawMessage {
 		all, _ := manifests.Read(bytes.NewReader(rendered), o.namespace) // a change without valid manifests is no update

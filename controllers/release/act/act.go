@@ -79,8 +79,6 @@ type Actor struct {
 
 // Do carries out the actions in order, and stops at the first error. If the API server rejects a write that no other
 // one depends on, Do returns that error at the end. rel must have the committed status.
-//
-//guard:i14
 func (a *Actor) Do(ctx context.Context, rel *v1alpha2.Release, actions []effect.Action) (denied error) {
 	for i, action := range actions {
 		err := a.doAction(WithReason(ctx, action.Why()), rel, action)
@@ -210,8 +208,6 @@ func (a *Actor) doAction(ctx context.Context, rel *v1alpha2.Release, action effe
 }
 
 // verifyGate returns an error if the configuration or the policies have changed since the decision, or if its time is over.
-//
-//guard:i14
 func (a *Actor) verifyGate(ctx context.Context, namespace string, v effect.VerifyGate) error {
 	if err := a.verifyConfig(ctx, namespace, v.Config); err != nil {
 		return err
@@ -227,8 +223,6 @@ func (a *Actor) verifyGate(ctx context.Context, namespace string, v effect.Verif
 
 // verifyPolicies returns ErrPoliciesChanged if the policies in the API server differ from those
 // of the decision.
-//
-//guard:i14
 func (a *Actor) verifyPolicies(ctx context.Context, namespace string, judged []approval.Policy) error {
 	var policies v1alpha2.ApprovalPolicyList
 	if err := a.Live.List(ctx, &policies); err != nil {

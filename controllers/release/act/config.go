@@ -27,8 +27,6 @@ const direct = client.DisableReadYourWritesConsistency
 
 // copyConfig creates the copy of a ConfigMap or Secret. If the original is optional and
 // does not exist, the copy is empty.
-//
-//guard:i1
 func (a *Actor) copyConfig(ctx context.Context, rel *v1alpha2.Release, c v1alpha2.ConfigSnapshot) error {
 	source, hash, err := a.readConfig(ctx, rel.Namespace, c.Original())
 	if err != nil {
@@ -81,8 +79,6 @@ func (a *Actor) restoreOriginal(ctx context.Context, rel *v1alpha2.Release, r ef
 // copyOf returns the copy of a ConfigMap or Secret. It has no owner, because active Pods still need it after
 // the Release is deleted. A copied Secret has the type Opaque, so that controllers for other types ignore it.
 // See https://kubernetes.io/docs/concepts/architecture/garbage-collection/
-//
-//guard:i1
 func copyOf(rel *v1alpha2.Release, c v1alpha2.ConfigSnapshot, source client.Object) client.Object {
 	meta := metav1.ObjectMeta{
 		Namespace:   rel.Namespace,
@@ -114,8 +110,6 @@ func (a *Actor) readConfig(ctx context.Context, namespace string, ref v1alpha2.C
 
 // verifyConfig returns ErrConfigChanged if the data of an original or of its copy has changed
 // since the approval.
-//
-//guard:i1
 func (a *Actor) verifyConfig(ctx context.Context, namespace string, config []v1alpha2.ConfigSnapshot) error {
 	for _, c := range config {
 		if c.Rotates { // its original may rotate at any time

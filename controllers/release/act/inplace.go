@@ -25,8 +25,6 @@ import (
 const defaultDeadline = 600
 
 // applyInPlace writes an in-place Deployment or CronJob, and records what admission made of it.
-//
-//guard:i19
 func (a *Actor) applyInPlace(ctx context.Context, rel *v1alpha2.Release, p effect.ApplyInPlace) error {
 	slot := p.Seen.Slot
 	if p.Content == nil {
@@ -68,8 +66,6 @@ func inPlaceAnnotations(p effect.ApplyInPlace) map[string]string {
 }
 
 // buildInPlace returns the Deployment or CronJob with the content of a write.
-//
-//guard:i19
 func buildInPlace(rel *v1alpha2.Release, p effect.ApplyInPlace, owners []metav1.OwnerReference) client.Object {
 	object := caches.BlankInstance(rel, p.Seen.Slot)
 	object.SetLabels(p.Seen.Slot.Labels(rel.Name))
@@ -91,8 +87,6 @@ func buildInPlace(rel *v1alpha2.Release, p effect.ApplyInPlace, owners []metav1.
 
 // inPlacePatch tests the epoch and not the generation, so that an autoscaler cannot delay a rollback. A patch that keeps
 // the content tests both, because the operator trusts the result of its own write.
-//
-//guard:i19
 func inPlacePatch(rel *v1alpha2.Release, p effect.ApplyInPlace, owners []metav1.OwnerReference) Patch {
 	patch := Patch{}.Test(p.Seen.UID, "metadata", "uid")
 	if annotations := inPlaceAnnotations(p); p.Seen.Epoch == "" { // it may have no annotations at all
@@ -129,8 +123,6 @@ func inPlacePatch(rel *v1alpha2.Release, p effect.ApplyInPlace, owners []metav1.
 }
 
 // runOnce creates the same Job as kubectl create job --from=cronjob.
-//
-//guard:i19
 func (a *Actor) runOnce(ctx context.Context, rel *v1alpha2.Release, r effect.RunOnce) error {
 	c := caches.BlankInstance(rel, r.Seen.Slot).(*batchv1.CronJob)
 	if err := a.Client.Get(ctx, client.ObjectKeyFromObject(c), c); err != nil {

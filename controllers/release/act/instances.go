@@ -43,8 +43,6 @@ type instanceWrite struct {
 // writeInstance makes a write, and returns what admission has made of it. Other admission controllers may change a Pod template, with
 // two exceptions that dry runs reveal. They must not remove an image digest from approved content. Nor may they act on inherited
 // labels or annotations, which any tenant can set without an approval.
-//
-//guard:i1
 func (a *Actor) writeInstance(ctx context.Context, w *instanceWrite) (world.TemplateWrite, error) {
 	inherited := w.metadata
 	if !w.isCandidate || !w.inheritsNothing {
@@ -64,14 +62,11 @@ func (a *Actor) writeInstance(ctx context.Context, w *instanceWrite) (world.Temp
 	}, nil
 }
 
-//guard:i1
 func (w *instanceWrite) lostDigest(stored client.Object) (container string) {
 	return imageref.LostDigest(new(resolved.ContentOf(w.wanted)).Pod().Spec, new(resolved.ContentOf(stored)).Pod().Spec)
 }
 
 // rehearse returns the metadata with which a write is safe, and its result. One dry run is enough if admission leaves the spec alone.
-//
-//guard:i1
 func (a *Actor) rehearse(ctx context.Context, w *instanceWrite) (inherited *propagation.Metadata, result client.Object, err error) {
 	result, err = a.send(ctx, w, w.metadata, true)
 	if err != nil || world.StoredHash(w.slot, result) == world.StoredHash(w.slot, w.wanted) {
@@ -174,8 +169,6 @@ func (p Patch) changeKeys(field string, have, want map[string]string) Patch {
 
 // inheritMetadata changes the metadata of an object that runs approved content. If admission would change its spec with any write,
 // the metadata waits for the next revision, because labels must restart no Pod.
-//
-//guard:i1
 func (a *Actor) inheritMetadata(ctx context.Context, rel *v1alpha2.Release, m effect.InheritMetadata) error {
 	w := &instanceWrite{slot: m.Slot, wanted: caches.BlankInstance(rel, m.Slot), metadata: &m.Metadata}
 	if err := a.readCurrent(ctx, w); err != nil {

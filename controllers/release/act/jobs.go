@@ -48,8 +48,6 @@ const istioConfig, istioWaits = "proxy.istio.io/config", `{"holdApplicationUntil
 const istioInjects = "sidecar.istio.io/inject"
 
 // createJob creates a suspended check Job or pre-promotion Job.
-//
-//guard:i20
 func (a *Actor) createJob(ctx context.Context, rel *v1alpha2.Release, c effect.CreateJob) error {
 	job, err := jobOf(rel, c)
 	if err != nil {
@@ -68,8 +66,6 @@ func (a *Actor) createJob(ctx context.Context, rel *v1alpha2.Release, c effect.C
 }
 
 // createPinJob needs no second decision to start the Job, because it makes no difference how often that Job runs.
-//
-//guard:i21
 func (a *Actor) createPinJob(ctx context.Context, rel *v1alpha2.Release, c effect.CreatePinJob) error {
 	selectors, err := a.selectorsOf(ctx, rel.Namespace, &c.Original)
 	if err != nil {
@@ -112,8 +108,6 @@ func (a *Actor) isForeignJob(ctx context.Context, rel *v1alpha2.Release, name st
 }
 
 // createWithInheritedLabels creates a Job, and adds those labels of the Release for which admission does not change its spec.
-//
-//guard:i1
 func (a *Actor) createWithInheritedLabels(ctx context.Context, rel *v1alpha2.Release, job *batchv1.Job) error {
 	create := func(inherited propagation.Metadata, options ...client.CreateOption) (spec string, err error) {
 		sent := job.DeepCopy()
@@ -147,15 +141,12 @@ func (a *Actor) createWithInheritedLabels(ctx context.Context, rel *v1alpha2.Rel
 	return err
 }
 
-//guard:i20
 func (a *Actor) startJob(ctx context.Context, rel *v1alpha2.Release, s effect.StartJob) error {
 	job := blankObject(rel, effect.Ref{Kind: effect.Job, Name: s.Name})
 	return a.patch(ctx, job, Patch{}.Test(s.UID, "metadata", "uid").Test(true, "spec", "suspend").Set(false, "spec", "suspend"))
 }
 
 // jobOf returns what check Jobs and pre-promotion Jobs have in common.
-//
-//guard:i8
 func jobOf(rel *v1alpha2.Release, c effect.CreateJob) (*batchv1.Job, error) {
 	template, err := c.Spec.PodTemplate()
 	if err != nil {
@@ -203,8 +194,6 @@ func jobOf(rel *v1alpha2.Release, c effect.CreateJob) (*batchv1.Job, error) {
 
 // asPrePromotionJob lets Kubernetes count the retries and the seconds of a Job. A new Pod waits until the last one has terminated, so a
 // pre-promotion Job never runs twice concurrently.
-//
-//guard:i20
 func asPrePromotionJob(job *batchv1.JobSpec, spec *v1alpha2.JobCheck) {
 	pod := &job.Template.Spec
 	job.BackoffLimit = new(spec.BackoffLimit)
@@ -227,8 +216,6 @@ func asPrePromotionJob(job *batchv1.JobSpec, spec *v1alpha2.JobCheck) {
 // asCheck gives the Job of a check one try, because the operator counts the seconds and the retries of the test itself.
 // The Job fails with the reason PodFailurePolicy if the test fails. That reason outlasts the Pod, and distinguishes the
 // failure from a Job that could not run.
-//
-//guard:i11
 func asCheck(job *batchv1.JobSpec, check *v1alpha2.JobCheck) {
 	pod := &job.Template.Spec
 	pod.RestartPolicy = corev1.RestartPolicyNever

@@ -17,8 +17,6 @@ import (
 // listApprovedKeys tells the policy pods-run-as-approved which labels and annotations people approved. The policy sees only
 // the Pod, which also has those of sidecar injectors and network plugins. If the template mounts all labels or all annotations,
 // the list also has "metadata.labels/*" or "metadata.annotations/*", which cannot be keys.
-//
-//guard:i1
 func listApprovedKeys(template *corev1.PodTemplateSpec) {
 	delete(template.Annotations, v1alpha2.ApprovedKeysAnnotation)
 	keys := slices.Concat(slices.Collect(maps.Keys(template.Labels)), slices.Collect(maps.Keys(template.Annotations)))
@@ -37,8 +35,6 @@ func listApprovedKeys(template *corev1.PodTemplateSpec) {
 }
 
 // fieldRefs returns each place where a Pod can use the downward API. Those that it does not use are nil.
-//
-//guard:i1
 func fieldRefs(pod *corev1.PodSpec) (refs []*corev1.ObjectFieldSelector) {
 	for _, c := range slices.Concat(pod.InitContainers, pod.Containers) {
 		for _, variable := range c.Env {

@@ -18,8 +18,6 @@ import (
 )
 
 // inheritedLabels returns the labels of a new object: those of the Release, then those of its original, then ours.
-//
-//guard:i2
 func inheritedLabels(rel *v1alpha2.Release, original, ours map[string]string) map[string]string {
 	return labels.Merge(labels.Merge(propagation.Filter(rel.Labels), propagation.Filter(original)), ours)
 }
@@ -62,8 +60,6 @@ func (a *Actor) labelsOf(ctx context.Context, namespace, service string) (map[st
 // ownersOfRelease returns the owners of an instance. The Release is its controller, so that tools find it. The
 // namespace is a second owner, because Kubernetes keeps an object while one of its owners exists. So the active Pods
 // survive a foreground deletion of the Release, and the removal of its CustomResourceDefinition.
-//
-//guard:i17
 func (a *Actor) ownersOfRelease(ctx context.Context, rel *v1alpha2.Release) ([]metav1.OwnerReference, error) {
 	namespace := &corev1.Namespace{}
 	if err := a.Client.Get(ctx, client.ObjectKey{Name: rel.Namespace}, namespace); client.IgnoreNotFound(err) != nil {

@@ -50,8 +50,6 @@ func blankObject(rel *v1alpha2.Release, ref effect.Ref) client.Object {
 const lowestCost = "-2147483647"
 
 // deleteObject deletes an object as the decision read it. A Ref without a UID and a ResourceVersion matches no object.
-//
-//guard:i2
 func (a *Actor) deleteObject(ctx context.Context, rel *v1alpha2.Release, d effect.Delete) error {
 	if d.ByScaling {
 		mark := merge{"metadata": map[string]any{"uid": d.UID, "annotations": map[string]string{corev1.PodDeletionCost: lowestCost}}}
@@ -102,8 +100,6 @@ func (a *Actor) markDependency(ctx context.Context, rel *v1alpha2.Release, m eff
 }
 
 // orphanObject replaces the owners of an object. Unless it stays guarded, it loses the labels by which the Release finds it.
-//
-//guard:i17
 func (a *Actor) orphanObject(ctx context.Context, rel *v1alpha2.Release, o effect.Orphan) error {
 	p := Patch{}.Set(ownerReferences(o.Owners), "metadata", "ownerReferences")
 	if o.UID != "" {

@@ -17,8 +17,6 @@ import (
 )
 
 // terminatePod deletes first and removes the labels last, because the operator finds a Pod by those labels after a crash.
-//
-//guard:i25
 func (a *Actor) terminatePod(ctx context.Context, rel *v1alpha2.Release, t effect.TerminatePod) error {
 	pod := &corev1.Pod{}
 	key := client.ObjectKey{Namespace: rel.Namespace, Name: t.Name}
@@ -49,7 +47,6 @@ func (a *Actor) terminatePod(ctx context.Context, rel *v1alpha2.Release, t effec
 	return a.unroutePod(ctx, rel, effect.UnroutePod{Name: t.Name, UID: t.UID}, t.SelectorLabels...)
 }
 
-//guard:i25
 func (a *Actor) unroutePod(ctx context.Context, rel *v1alpha2.Release, pod effect.UnroutePod, moreLabels ...string) error {
 	ref := effect.Ref{Kind: effect.Pod, Name: pod.Name}
 	unroute := Patch{}.Test(pod.UID, "metadata", "uid")
@@ -85,8 +82,6 @@ func (a *Actor) setRemainingRoles(ctx context.Context, rel *v1alpha2.Release, re
 
 // confirmStatusIsNewest returns a conflict if another leader has written the status or switched a Service. The Pods of its revision
 // would look unapproved to this one.
-//
-//guard:i25
 func (a *Actor) confirmStatusIsNewest(ctx context.Context, rel *v1alpha2.Release, services []string) error {
 	live := &v1alpha2.Release{}
 	if err := a.Live.Get(ctx, client.ObjectKeyFromObject(rel), live); err != nil {

@@ -14,8 +14,6 @@ import (
 )
 
 // rotateSecret writes all values with one request, so that Pods never see half of a rotation.
-//
-//guard:i1
 func (a *Actor) rotateSecret(ctx context.Context, rel *v1alpha2.Release, r effect.RotateSecret) error {
 	copied, seal, err := a.rotatingCopy(ctx, rel.Namespace, r.ConfigSnapshot)
 	if err != nil {
@@ -51,8 +49,6 @@ func (a *Actor) rotateSecret(ctx context.Context, rel *v1alpha2.Release, r effec
 
 // rotatingCopy reads a copy from the API server. It returns ErrConfigChanged unless the copy has the approved data, with
 // the operator's rotations.
-//
-//guard:i1
 func (a *Actor) rotatingCopy(ctx context.Context, namespace string, c v1alpha2.ConfigSnapshot) (*corev1.Secret, configcopy.Seal, error) {
 	object, _, err := a.readConfig(ctx, namespace, v1alpha2.ConfigRef{Kind: v1alpha2.Secret, Name: c.Copy})
 	if err != nil {

@@ -28,8 +28,6 @@ func sourceNamed(rel *v1alpha2.Release, name string, cronJob bool) client.Object
 }
 
 // pauseSource reads the object first, because a JSON patch cannot add a label where there may be none.
-//
-//guard:i1
 func (a *Actor) pauseSource(ctx context.Context, rel *v1alpha2.Release, p effect.PauseSource) error {
 	o := sourceNamed(rel, p.Name, p.CronJob)
 	if err := a.Live.Get(ctx, client.ObjectKeyFromObject(o), o); err != nil {
@@ -66,7 +64,6 @@ func (a *Actor) pauseSource(ctx context.Context, rel *v1alpha2.Release, p effect
 	})
 }
 
-//guard:i17
 func (a *Actor) orphanSource(ctx context.Context, rel *v1alpha2.Release, o effect.OrphanSource) error {
 	p := Patch{}.Test(rel.Name, "metadata", "labels", v1alpha2.TemplateOfLabel).Drop("metadata", "labels", v1alpha2.TemplateOfLabel)
 	pause := "paused"

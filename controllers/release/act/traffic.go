@@ -44,8 +44,6 @@ func epochAnnotation(n int64) map[string]string {
 // ownershipChange returns the labels and annotations of an active Service. It removes the label that lets people
 // delete the Service: a user may have written it while no Release owned the Service. For the same reason, it
 // replaces the saved manifest of such a Service.
-//
-//guard:i6
 func ownershipChange(release string, n int64, seen world.Seen) serviceChange {
 	c := serviceChange{
 		labels: map[string]string{
@@ -115,8 +113,6 @@ func (c serviceChange) asPatch(seen world.Seen) client.Patch {
 
 // asJSONPatch patches a Service that the Release owns. It tests the epoch and the selector, because
 // only the operator may change these. It tests the UID, because a new Service begins with epoch 0 again.
-//
-//guard:i10
 func (c serviceChange) asJSONPatch(seen world.Seen) Patch {
 	p := Patch{}.Test(seen.UID, "metadata", "uid")
 	p = p.Test(epochAnnotation(seen.SeenEpoch)[v1alpha2.EpochAnnotation], "metadata", "annotations", v1alpha2.EpochAnnotation)
@@ -141,8 +137,6 @@ func (c serviceChange) asJSONPatch(seen world.Seen) Patch {
 
 // asMergePatch patches a Service that no Release owns yet. A JSON patch would fail if the Service has
 // no labels or annotations, so this is a merge patch, which tests the resourceVersion.
-//
-//guard:i14
 func (c serviceChange) asMergePatch(seen world.Seen) merge {
 	metadata := map[string]any{"resourceVersion": seen.ResourceVersion, "labels": orNull(c.labels), "annotations": orNull(c.annotations)}
 	if c.selector == nil {
@@ -188,8 +182,6 @@ func (a *Actor) takeOwnership(ctx context.Context, rel *v1alpha2.Release, c effe
 
 // takeBackService undoes whatever keeps the operator from routing a Service, and replaces its selector. It tests no resourceVersion,
 // which frequent writes of the present user would keep outdated.
-//
-//guard:i1
 func (a *Actor) takeBackService(ctx context.Context, rel *v1alpha2.Release, t effect.TakeBackService) error {
 	svc := blankService(rel.Namespace, t.Service)
 	if err := a.Live.Get(ctx, client.ObjectKeyFromObject(svc), svc); err != nil {
@@ -282,7 +274,6 @@ func (a *Actor) disownFields(ctx context.Context, namespace string, d effect.Dis
 	return client.IgnoreNotFound(a.patch(ctx, blankService(namespace, d.Service), p, client.FieldOwner(servicespec.DisownManager)))
 }
 
-//guard:i14
 func (a *Actor) shiftTraffic(ctx context.Context, rel *v1alpha2.Release, s effect.ShiftTraffic) error {
 	if s.Policies != nil {
 		approved := effect.VerifyGate{Policies: s.Policies, Config: s.Config, ValidUntil: s.ValidUntil}

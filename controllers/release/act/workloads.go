@@ -30,8 +30,6 @@ import (
 const keptReplicaSets = 0
 
 // buildDeployment returns the Deployment of a color.
-//
-//guard:i9
 func buildDeployment(rel *v1alpha2.Release, m effect.ApplyDeployment) *appsv1.Deployment {
 	labels := m.Slot.Labels(rel.Name)
 	template := m.Template.DeepCopy()
@@ -112,8 +110,6 @@ func (a *Actor) applyDeployment(ctx context.Context, rel *v1alpha2.Release, m ef
 
 // scaleDeployment uses the scale subresource, because other admission controllers can change the template with each write of
 // the Deployment itself. The subresource has no generation, so the patch tests the resourceVersion.
-//
-//guard:i9
 func (a *Actor) scaleDeployment(ctx context.Context, rel *v1alpha2.Release, s effect.Scale) error {
 	d := caches.BlankInstance(rel, s.Slot).(*appsv1.Deployment)
 	if s.Resume {
@@ -153,8 +149,6 @@ func (a *Actor) restartDeployment(ctx context.Context, rel *v1alpha2.Release, r 
 
 // readUnchanged returns a Deployment from the cache, and a patch that tests it. It returns a conflict if the spec has changed since
 // the decision.
-//
-//guard:i9
 func (a *Actor) readUnchanged(
 	ctx context.Context, rel *v1alpha2.Release, slot v1alpha2.Slot, generation int64,
 ) (*appsv1.Deployment, Patch, error) {

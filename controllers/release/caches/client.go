@@ -35,15 +35,11 @@ func NewClient(cached client.Client, live client.Reader) Client {
 // List implements client.Reader. Unlike Get, it does not wait until the cache contains the
 // operator's own writes. Otherwise, slow writes for one tenant would delay the rollbacks of the
 // others.
-//
-//guard:i18
 func (c Client) List(ctx context.Context, list client.ObjectList, options ...client.ListOption) error {
 	return c.Client.List(ctx, list, append(withIndex(options), client.DisableReadYourWritesConsistency)...)
 }
 
 // Get implements client.Reader. Many reconciles in a row need the same object, so it reads each version only once.
-//
-//guard:i2
 func (c Client) Get(ctx context.Context, key client.ObjectKey, o client.Object, options ...client.GetOption) error {
 	if err := c.Client.Get(ctx, key, o, options...); err != nil || !isOutline(o) {
 		return err

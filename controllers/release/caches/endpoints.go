@@ -73,8 +73,6 @@ func (c indexedCache) List(ctx context.Context, list client.ObjectList, options 
 }
 
 // trimForeignSlice keeps the Service of a slice, unless only Kubernetes can write the slice.
-//
-//guard:i1
 func trimForeignSlice(m *metav1.PartialObjectMetadata) {
 	var labels map[string]string
 	if IsForeign(m) || m.Labels[v1alpha2.ReleaseLabel] == "" {

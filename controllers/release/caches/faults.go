@@ -27,8 +27,6 @@ const (
 
 // Faults returns the latest fault of each container, those that are not over first. Nothing is the fault of a Pod that is deleted or
 // disrupted, or whose node is lost or has rebooted.
-//
-//guard:i11
 func Faults(p *corev1.Pod) (faults []world.Fault) {
 	if isFromCache(p) {
 		if encoded := p.Annotations[faultsKey]; encoded != "" {
@@ -73,8 +71,6 @@ func wasDisrupted(p *corev1.Pod) bool {
 func shouldRun(p *corev1.Pod) bool { return !HasEnded(p) && !wasDisrupted(p) && !IsOnLostNode(p) }
 
 // lastExit returns how a container last exited, unless it is an init container that has completed.
-//
-//guard:i11
 func lastExit(p *corev1.Pod, s corev1.ContainerStatus) *corev1.ContainerStateTerminated {
 	exit := cmp.Or(s.State.Terminated, s.LastTerminationState.Terminated)
 	if exit == nil || strings.HasSuffix(exit.Reason, "Unknown") { // after a reboot, the reason is unknown
@@ -88,8 +84,6 @@ func lastExit(p *corev1.Pod, s corev1.ContainerStatus) *corev1.ContainerStateTer
 
 // failsReadinessProbe reports whether a running container has been ready. It has if the Pod became unready after the container's
 // start. A restart changes both at nearly the same time.
-//
-//guard:i11
 func failsReadinessProbe(p *corev1.Pod, s corev1.ContainerStatus) bool {
 	if s.Ready || s.State.Running == nil || hasCondition(p, corev1.PodReady) {
 		return false
@@ -113,7 +107,6 @@ func transitionTime(p *corev1.Pod, kind corev1.PodConditionType) metav1.Time {
 	return metav1.Time{}
 }
 
-//guard:i11
 func faultOfExit(p *corev1.Pod, s corev1.ContainerStatus, exit *corev1.ContainerStateTerminated) world.Fault {
 	fault := world.Fault{
 		Container: s.Name,
@@ -154,8 +147,6 @@ func containerNamed(p *corev1.Pod, name string) corev1.Container {
 // StartTime returns since when a Pod that has never been ready counts against the progress deadline: since its containers run, or
 // since it was scheduled if one cannot start. It is nil while the Pod waits for a node, a volume or a download, and if it has failed.
 // faults is the result of Faults.
-//
-//guard:i11
 func StartTime(p *corev1.Pod, faults []world.Fault) (started *metav1.Time) {
 	if isFromCache(p) {
 		return p.Status.StartTime
@@ -202,8 +193,6 @@ func PendingProbe(p *corev1.Pod) string {
 //
 // If the containers exit with 0, such a Pod has no reason (kubernetes/kubernetes#120182). So each termination counts, except
 // that of a Pod which was deleted, disrupted, or rejected by its node.
-//
-//guard:i11
 func evictionByOwnFault(p *corev1.Pod) time.Time {
 	endedOnItsOwn := HasEnded(p) && !wasDisrupted(p) && !hasCondition(p, corev1.PodReady)
 	nodeIsTheCause := (p.Status.Reason != "" && p.Status.Reason != "Evicted") || strings.Contains(p.Status.Message, "The node ")

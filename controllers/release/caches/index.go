@@ -70,8 +70,6 @@ const AnyRelease = "*"
 func (Concerning) ApplyToList(*client.ListOptions) {}
 
 // ConcernedReleases returns the Releases that own a Service, or whose Pods a Service or a PodDisruptionBudget can select.
-//
-//guard:i12
 func ConcernedReleases(o client.Object) []string {
 	var selected, owner string
 	switch o := o.(type) {

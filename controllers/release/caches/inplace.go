@@ -35,8 +35,6 @@ func trimCronJob(c *batchv1.CronJob) {
 }
 
 // Copies returns the copies of ConfigMaps and Secrets that a Pod, a Job or an in-place workload uses. pod is its spec.
-//
-//guard:i2
 func Copies(o metav1.Object, pod corev1.PodSpec) (refs []v1alpha2.ConfigRef) {
 	if len(pod.Containers) == 0 { // it is from the cache
 		return decodeConfigRefs(o.GetAnnotations()[copiesKey])

@@ -40,8 +40,6 @@ const (
 
 // TestStateOf returns the state of the test in a Pod, and since when it runs. The test consists of the containers that have
 // the operator's environment variables. Those are immutable in a Pod, unlike an annotation.
-//
-//guard:i8
 func TestStateOf(p *corev1.Pod) (state TestState, since time.Time) {
 	if isFromCache(p) {
 		text, number, _ := strings.Cut(p.Annotations[testKey], " ")
@@ -90,7 +88,6 @@ type testContainers struct {
 	sidecarRemains bool
 }
 
-//guard:i8
 func summarizeTestContainers(p *corev1.Pod) (test testContainers) {
 	for _, c := range p.Spec.Containers {
 		var state corev1.ContainerState

@@ -37,8 +37,6 @@ type Lists struct {
 
 // List implements client.Reader. Callers share the items of a list without options, and must not change them.
 // A caller that names a resource version in the raw options gets that version instead of the current one.
-//
-//guard:i1
 func (l *Lists) List(ctx context.Context, list client.ObjectList, options ...client.ListOption) error {
 	if len(options) == 0 {
 		all, err := l.listShared(ctx, list)
@@ -95,7 +93,6 @@ func (l *Lists) listShared(ctx context.Context, kind client.ObjectList, options 
 	defer s.mu.Unlock()
 	ctx, cancel := context.WithTimeout(ctx, sharedRequestTimeout)
 	defer cancel()
-	//guard:i1
 	if s.number <= lastBeforeCall {
 		s.number = s.started.Add(1)
 		s.list = kind.DeepCopyObject().(client.ObjectList)

@@ -37,8 +37,6 @@ type Live struct{ client.Reader }
 
 // Get implements client.Reader. If the object is too large, it contains only the metadata that a cache
 // would have, and the error is a RequestEntityTooLarge.
-//
-//guard:i18
 func (l Live) Get(ctx context.Context, key client.ObjectKey, o client.Object, options ...client.GetOption) error {
 	if err := waitForReadLimit(ctx); err != nil {
 		return err
@@ -80,8 +78,6 @@ func (l Live) getMetadata(ctx context.Context, key client.ObjectKey, o client.Ob
 }
 
 // List implements client.Reader. Use client.Limit for objects that can be large.
-//
-//guard:i18
 func (l Live) List(ctx context.Context, list client.ObjectList, options ...client.ListOption) error {
 	if err := waitForReadLimit(ctx); err != nil {
 		return err

@@ -58,8 +58,6 @@ type apiReply struct {
 }
 
 // askAPI sends the requests of a run. It says yes only if each answer does, and no if any answer does.
-//
-//guard:i8
 func (a *asker) askAPI(ctx context.Context, run Run) apiReply {
 	endpoint, err := a.templates.getEndpoint(ctx, run.Check)
 	if err != nil {
@@ -104,8 +102,6 @@ type partOfReply struct {
 }
 
 // send returns the body of an answer with the status 200.
-//
-//guard:i8
 func (e apiEndpoint) send(ctx context.Context, to *server, request apirequest.Request) ([]byte, error) {
 	req, err := http.NewRequestWithContext(ctx, request.Method, request.URL.String(), strings.NewReader(request.Body))
 	if err != nil {
@@ -131,8 +127,6 @@ func (e apiEndpoint) send(ctx context.Context, to *server, request apirequest.Re
 
 // joinReplies combines the results of all requests. For example, tickets 7 and 8 are approved, and ticket 9 is not. The answer is then
 // a no, and shows only ticket 9.
-//
-//guard:i8
 func (e apiEndpoint) joinReplies(requests []apirequest.Request, parts []partOfReply, now time.Time) apiReply {
 	reply := apiReply{requests: requests}
 	saysNo := slices.ContainsFunc(parts, func(part partOfReply) bool { return part.err == nil && !part.Yes })
@@ -182,8 +176,6 @@ func (e apiEndpoint) withoutLogin(text string) string {
 
 // getEndpoint reads the address and the login of a check from its current CheckTemplate. So the operator never sends a new login to
 // an old address, and a team cannot influence where a login goes.
-//
-//guard:i8
 func (t *templateReader) getEndpoint(ctx context.Context, check v1alpha2.Check) (apiEndpoint, error) {
 	if check.TemplateRef == nil {
 		return apiEndpoint{}, unclearErrorf("only a CheckTemplate can have api")
@@ -213,8 +205,6 @@ func (t *templateReader) getEndpoint(ctx context.Context, check v1alpha2.Check) 
 }
 
 // readHeaders returns the entries of a Secret that has v1alpha2.HeadersLabel.
-//
-//guard:i8
 func (t *templateReader) readHeaders(ctx context.Context, key types.NamespacedName) (headers []v1alpha2.HTTPHeader, err error) {
 	var secret corev1.Secret
 	err = t.reader.Get(ctx, key, &secret)
@@ -238,8 +228,6 @@ func (t *templateReader) readHeaders(ctx context.Context, key types.NamespacedNa
 }
 
 // stateOf returns the state that one reply stands for, and why it is inconclusive.
-//
-//guard:i23
 func stateOf(reply apiReply) (state v1alpha2.CheckState, message string) {
 	switch {
 	case reply.err == nil:

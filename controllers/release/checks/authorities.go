@@ -30,8 +30,6 @@ type caRef struct {
 
 // tlsConfig returns the TLS configuration of a check, or nil if the check does not use TLS. Its
 // errors are unclear, because they say nothing about the Pods.
-//
-//guard:i8
 func (a *caReader) tlsConfig(ctx context.Context, namespace string, c *v1alpha2.CheckTLS) (*tls.Config, error) {
 	if c == nil {
 		return nil, nil

@@ -60,8 +60,6 @@ func isPostPromotion(run Run) bool {
 
 // combineResults combines the results of all Pods in a round. A failure counts only if the Pod is still
 // among currentTargets.
-//
-//guard:i8
 func combineResults(run Run, errs []error, currentTargets []Target) error {
 	if len(run.Targets) == 0 {
 		return errNotReady
@@ -114,8 +112,6 @@ func combineResults(run Run, errs []error, currentTargets []Target) error {
 //	wrong answer    1          Running
 //	unclear         1          Inconclusive
 //	wrong answer    2          Failed, which is final
-//
-//guard:i8
 func (st *runState) addRound(err error, now time.Time) bool {
 	next := st.result
 	switch {
@@ -167,8 +163,6 @@ func (st *runState) addRound(err error, now time.Time) bool {
 }
 
 // connectionFault returns a fault other than WrongAnswer if that is the reason for the new state, and 0 otherwise.
-//
-//guard:i8
 func (st *runState) connectionFault(err error, state v1alpha2.CheckState) world.CheckFault {
 	if !isFailure(err) || faultOf(err) == world.WrongAnswer {
 		return 0
@@ -189,8 +183,6 @@ func (st *runState) failureThreshold() int32 { return max(st.run.Check.FailureTh
 
 // mayBeNetworkFault reports whether a failed round says nothing about the revision, because the operator may not have reached a Pod. If
 // an active Pod is reachable but silent, package health decides this question, because it compares both colors.
-//
-//guard:i8
 func (st *runState) mayBeNetworkFault(err error) bool {
 	if st.run.Stage == effect.StageConnect || isUnreached(err) {
 		return true
@@ -204,8 +196,6 @@ func (st *runState) mayBeNetworkFault(err error) bool {
 //   - Before the switch, a failure is final. A check that passed stays passed until it fails or gets no answer.
 //   - After the switch, a check must pass each time. A failed check recovers when it passes. If it failed only
 //     for lack of an answer, an unclear answer makes it inconclusive.
-//
-//guard:i8
 func (st *runState) nextState(err error, failures int32) (state v1alpha2.CheckState, message string, changes bool) {
 	if st.hasFailedBeforePromotion() {
 		return "", "", false
@@ -225,8 +215,6 @@ func (st *runState) nextState(err error, failures int32) (state v1alpha2.CheckSt
 }
 
 // stateAtThreshold returns the new state and message if a round replaces any earlier result. Otherwise, the state is empty.
-//
-//guard:i8
 func (st *runState) stateAtThreshold(err error, failures int32) (v1alpha2.CheckState, string) {
 	failedForLackOfAnswer := st.run.Stage == v1alpha2.StagePostPromotion && st.result.Unreachable == world.NoAnswer
 	switch {
@@ -251,8 +239,6 @@ func (st *runState) stateAtThreshold(err error, failures int32) (v1alpha2.CheckS
 }
 
 // stateBelowThreshold returns the state and message of a check that has neither passed nor failed often enough.
-//
-//guard:i8
 func (st *runState) stateBelowThreshold(err error) (v1alpha2.CheckState, string) {
 	switch {
 	case err == nil:
@@ -266,8 +252,6 @@ func (st *runState) stateBelowThreshold(err error) (v1alpha2.CheckState, string)
 }
 
 // neededPasses is the number of successful rounds in a row after which the check passes.
-//
-//guard:i8
 func (st *runState) neededPasses() int32 {
 	if st.run.Stage == v1alpha2.StagePrePromotion {
 		return max(st.run.Check.SuccessThreshold, 1)

@@ -41,8 +41,6 @@ func dialWithReadLimit(ctx context.Context, network, to string) (net.Conn, error
 type connectedKey struct{}
 
 // dialAtMost opens every connection of a check, so that all of them end after a number of bytes.
-//
-//guard:i18
 func dialAtMost(ctx context.Context, network, to string, limit int64) (net.Conn, error) {
 	conn, err := (&net.Dialer{}).DialContext(ctx, network, to)
 	if err != nil {

@@ -40,8 +40,6 @@ func grpcQuestion(c v1alpha2.GRPCCheck, config *tls.Config) question {
 
 // ask opens the connection itself, because gRPC would hide the cause of a connection error, and
 // retry.
-//
-//guard:i8
 func (h grpcRequester) ask(ctx context.Context, t Target) error {
 	conn, err := dialTarget(ctx, t, h.config)
 	if err != nil {

@@ -34,8 +34,6 @@ type dialer = func(ctx context.Context, network, address string) (net.Conn, erro
 // newClient returns a client that opens a new connection for each request, as the kubelet does.
 // An old connection can still reach a Pod that is no longer a target. The client does not
 // follow redirects, use a proxy or decompress answers.
-//
-//guard:i8
 func newClient(config *tls.Config, dial dialer) *http.Client {
 	return &http.Client{
 		Transport: &http.Transport{
@@ -52,8 +50,6 @@ func newClient(config *tls.Config, dial dialer) *http.Client {
 
 // sendRequest sends a request. If the request fails, it also closes the connection. Otherwise, Go would
 // continue the TLS handshake in the background.
-//
-//guard:i18
 func sendRequest(client *http.Client, req *http.Request) (*http.Response, error) {
 	resp, err := client.Do(req)
 	if err != nil {
@@ -77,7 +73,6 @@ func httpQuestion(c v1alpha2.HTTPCheck, config *tls.Config) question {
 	return x.ask
 }
 
-//guard:i8
 func (x httpRequester) ask(ctx context.Context, t Target) error {
 	method := cmp.Or(x.Method, http.MethodGet)
 	url := x.scheme + "://" + targetAddress(t) + x.Path

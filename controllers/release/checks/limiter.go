@@ -81,8 +81,6 @@ func (l *limiter) removeRequest(r *request) {
 }
 
 // admitWaitingRequests starts waiting requests, first those of the namespace with the fewest.
-//
-//guard:i18
 func (l *limiter) admitWaitingRequests() {
 	for {
 		sent := 0

@@ -47,8 +47,6 @@ type round struct {
 }
 
 // newRound combines the answers to a run. Its targets can have changed since the round began.
-//
-//guard:i11
 func (st *runState) newRound(run Run, errs []error, began time.Time, isExtra bool) round {
 	r := round{err: combineResults(run, errs, st.run.Targets), began: began, isExtra: isExtra}
 	r.missesPod = slices.ContainsFunc(errs, isUnreached)
@@ -62,18 +60,13 @@ func (st *runState) newRound(run Run, errs []error, began time.Time, isExtra boo
 }
 
 // needsExtraRound reports whether the last round was a total failure, and the check has not failed yet.
-//
-//guard:i11
 func (st *runState) needsExtraRound() bool { return !st.outageBegan.IsZero() }
 
-//guard:i11
 func (st *runState) exceedsOutageLimit(r round) bool {
 	return r.isOutage && !st.outageBegan.IsZero() && r.began.Sub(st.outageBegan) >= outageLimit
 }
 
 // count adds a round, and reports whether the result has changed.
-//
-//guard:i11
 func (st *runState) count(r round, now time.Time) (changed bool) {
 	before := st.result
 	switch {

@@ -16,8 +16,6 @@ import (
 
 // askPrecondition sends the requests of a precondition once. Each reply causes a reconcile, because a yes that stays the same still
 // gets a later time.
-//
-//guard:i23
 func (p *Prober) askPrecondition(ctx context.Context, release types.NamespacedName, st *runState, run Run) {
 	var reply apiReply
 	ask := func(ctx context.Context, _ Target) error {
@@ -38,8 +36,6 @@ func (p *Prober) askPrecondition(ctx context.Context, release types.NamespacedNa
 }
 
 // addReply keeps the last clear answer of a precondition. Stage gate decides how long that answer counts.
-//
-//guard:i23
 func (st *runState) addReply(reply apiReply, now time.Time) {
 	st.result.State, st.result.Message = stateOf(reply)
 	st.result.At = now

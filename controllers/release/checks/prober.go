@@ -108,8 +108,6 @@ func (p *Prober) Start(ctx context.Context) error {
 const longestGap = 5 * time.Second
 
 // Since implements Runner. Start calls it every second.
-//
-//guard:i3
 func (p *Prober) Since() time.Time {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -122,8 +120,6 @@ func (p *Prober) Since() time.Time {
 }
 
 // Sync implements Runner.
-//
-//guard:i8
 func (p *Prober) Sync(release types.NamespacedName, runs []Run) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -173,7 +169,6 @@ func (st *runState) updateTargets(run Run) {
 	}
 }
 
-//guard:i8
 func newRunState(run Run, now time.Time) *runState {
 	return &runState{
 		run:    run,
@@ -271,8 +266,6 @@ func sleepUnlessCanceled(ctx context.Context, d time.Duration) bool {
 }
 
 // runRound sends a request to each target, and counts the result.
-//
-//guard:i11
 func (p *Prober) runRound(ctx context.Context, release types.NamespacedName, st *runState, isExtra bool) {
 	p.mu.Lock()
 	run := st.run
@@ -325,8 +318,6 @@ func (p *Prober) askAll(ctx context.Context, release types.NamespacedName, run R
 
 // A server that does not respond keeps its requests until their timeout, and many Releases can query it concurrently. limiterOf
 // returns a limiter for that server alone, so that it delays no other check.
-//
-//guard:i18
 func (p *Prober) limiterOf(run Run) *limiter {
 	if run.Check.API == nil || run.Check.TemplateRef == nil {
 		return &p.limiter

@@ -92,8 +92,6 @@ func podsPattern(pods []Target) string {
 
 // ask sends the query, and compares the result with the limits. Any other problem is unclear,
 // because it says nothing about the Pods. That includes a result without data about them.
-//
-//guard:i8
 func (m prometheusRequester) ask(ctx context.Context, _ Target) error {
 	if _, err := m.runQuery(ctx, m.dataQuery); errors.Is(err, errNoResult) {
 		return m.explainMissingData(ctx)

@@ -26,8 +26,6 @@ type prometheusServer struct {
 
 // findPrometheus returns the Prometheus of a check. A Release can name only a Service. Headers, a login and other
 // addresses come from the current CheckTemplate, together with its CA. So a team cannot influence where a login goes.
-//
-//guard:i8
 func (a *asker) findPrometheus(ctx context.Context, namespace string, check v1alpha2.Check) (s prometheusServer, err error) {
 	c := *check.Prometheus
 	fromTemplate := check.TemplateRef != nil

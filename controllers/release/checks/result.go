@@ -27,8 +27,6 @@ type queryResponse struct {
 
 // parseResponse returns the result of a query, which must be a single number. All its errors are
 // unclear.
-//
-//guard:i8
 func parseResponse(status int, body []byte) (float64, error) {
 	var r queryResponse
 	err := json.Unmarshal(body, &r)
@@ -71,8 +69,6 @@ func refusalError(status int, kind string) error {
 }
 
 // parseVector returns the value of a vector, which must have exactly one series.
-//
-//guard:i8
 func parseVector(result json.RawMessage) (float64, error) {
 	var series []struct {
 		Value json.RawMessage `json:"value"`
@@ -90,8 +86,6 @@ func parseVector(result json.RawMessage) (float64, error) {
 }
 
 // parseSample parses a value of Prometheus: [time, "number"].
-//
-//guard:i8
 func parseSample(raw json.RawMessage) (float64, error) {
 	var pair []json.RawMessage
 	var text string

@@ -34,8 +34,6 @@ var (
 //
 // The samples have to be in the range of that selector. With one scrape a minute, rate(errors_total{…}[1m]) never has the two
 // samples that it needs. If useOwnRanges is false, the query looks at the last ten minutes instead.
-//
-//guard:i8
 func dataQuery(c v1alpha2.PrometheusCheck, useOwnRanges bool) string {
 	if c.DataQuery != "" {
 		return "count(" + c.DataQuery + "\n)" // the query can end with a comment

@@ -25,8 +25,6 @@ type server struct {
 }
 
 // connectToService prepares the client for a URL that has to name a Service.
-//
-//guard:i8
 func (s *server) connectToService(ctx context.Context, services *serviceResolver, address *url.URL, config *tls.Config) error {
 	to, err := services.resolve(ctx, address)
 	if err != nil {
@@ -52,8 +50,6 @@ func (s *server) dial(ctx context.Context, network, to string) (net.Conn, error)
 }
 
 // fetch returns the status and the body of the answer to a request.
-//
-//guard:i8
 func (s *server) fetch(req *http.Request) (status int, body []byte, err error) {
 	resp, err := sendRequest(s.client, req)
 	if err != nil {

@@ -48,7 +48,6 @@ func (s *serviceResolver) resolve(ctx context.Context, u *url.URL) (address stri
 	return net.JoinHostPort(ip.String(), port), nil
 }
 
-//guard:i8
 func (s *serviceResolver) readClusterIP(ctx context.Context, key types.NamespacedName) (netip.Addr, error) {
 	var svc corev1.Service
 	err := s.reader.Get(ctx, key, &svc)

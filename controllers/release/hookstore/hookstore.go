@@ -164,8 +164,6 @@ func mergeHooks(stored []hook.Stored, jobs []metav1.PartialObjectMetadata) (all 
 }
 
 // selectWanted returns the newest hook for each jobRef, and the other hooks that a Release can still come for.
-//
-//guard:i18
 func selectWanted(all []hook.Stored, refs []*v1alpha2.HookRef, now time.Time) (wanted []hook.Stored) {
 	for _, ref := range refs {
 		if i := hook.Newest(all, ref); i >= 0 {
@@ -184,8 +182,6 @@ func hasJob(hooks []hook.Stored, job string) bool {
 }
 
 // handleJob stores a Job if it is wanted and new. Only then may the tool go on, and delete its hooks.
-//
-//guard:i20
 func (r *Reconciler) handleJob(
 	ctx context.Context, metadata *metav1.PartialObjectMetadata, stored, wanted []hook.Stored, refs []*v1alpha2.HookRef,
 ) error {
@@ -249,8 +245,6 @@ func (r *Reconciler) setOneSuccess(ctx context.Context, job *batchv1.Job) error 
 }
 
 // completeJob lets a Job from hook.Hold end without a Pod.
-//
-//guard:i20
 func (r *Reconciler) completeJob(ctx context.Context, metadata *metav1.PartialObjectMetadata) error {
 	patch := fmt.Appendf(nil, `{"metadata":{"uid":%q,"annotations":{%q:%q}},"spec":{"completions":0,"parallelism":0}}`,
 		metadata.UID, v1alpha2.HookAnnotation, hook.Completed)

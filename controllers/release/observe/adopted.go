@@ -28,8 +28,6 @@ import (
 // A new Release can adopt an application that already runs. Until the first promotion, readInitialRevision resolves the
 // revision that the objects in spec.workloads ran at that time. It keeps the snapshots that the operator has made for
 // that revision, so the revision stays the same if a user changes or deletes an original.
-//
-//guard:i1
 func (o *Observer) readInitialRevision(ctx context.Context, w *world.World) error {
 	if w.Release.Status.Active != nil || len(w.SpecProblems) > 0 {
 		return nil
@@ -84,8 +82,6 @@ func (o *Observer) readInitialRevision(ctx context.Context, w *world.World) erro
 
 // pinInitialImages gives the initial revision the image digests that the adopted Pods run for their tags. A workload that has
 // not run yet has the content of the candidate, and so gets the images of the candidate.
-//
-//guard:i21
 func (o *Observer) pinInitialImages(ctx context.Context, w *world.World) error {
 	initial := &w.InitialRevision.Revision
 	if len(initial.Images) == 0 {
@@ -110,8 +106,6 @@ func (o *Observer) pinInitialImages(ctx context.Context, w *world.World) error {
 
 // readAdoptedImages returns the tags of the adopted blue/green Pods with their digests. isComplete is false until each of these Deployments
 // has a ready Pod that reports them, or is scaled to zero.
-//
-//guard:i21
 func (o *Observer) readAdoptedImages(ctx context.Context, w *world.World) (pinned []string, isComplete bool, err error) {
 	for _, source := range w.BlueGreenSources() {
 		adopted := &source.Adopted

@@ -50,8 +50,6 @@ type listing struct {
 
 // findWorkloadsOfApplication finds the workloads and rules that come from the same chart or application as the Release, but belong to
 // no Release. A cache would keep the objects of all tenants in memory. So the operator lists them, and only while people can vote.
-//
-//guard:i18
 func (o *Observer) findWorkloadsOfApplication(w *world.World) {
 	status := &w.Release.Status
 	isPromoted := func(promoted *v1alpha2.RevisionStatus) bool { return promoted.RevisionHash == w.RevisionHash }
@@ -106,8 +104,6 @@ func promotionLacksList(w *world.World) bool {
 }
 
 // refreshListing reads a namespace in the background, so that no vote and no rollback waits for these lists.
-//
-//guard:i14
 func (o *Observer) refreshListing(key objectKey, now time.Time, waitsLong bool) {
 	_, isRunning := o.Memory.runningListings.LoadOrStore(key, struct{}{})
 	if isRunning {
@@ -192,8 +188,6 @@ type WatchFunc func(client.ObjectList, *client.ListOptions) (watch.Interface, er
 
 // keepUntilChanged remembers the objects of a list until its first change, or until the watch fails or ends. So a busy namespace
 // costs one event for each list.
-//
-//guard:i18
 func (o *Observer) keepUntilChanged(key objectKey, objects []world.UnmanagedWorkload, list client.ObjectList, filter *client.ListOptions) {
 	count := o.Memory.watches.Add(1)
 	defer o.Memory.watches.Add(-1)

@@ -71,8 +71,6 @@ type signedValue struct {
 }
 
 // readAttestations reads the attestations about the spec. It reads and verifies only what the Memory lacks.
-//
-//guard:i6
 func (o *Observer) readAttestations(ctx context.Context, w *world.World) error {
 	active := w.Release.Status.Active
 	specIsActive := active != nil && active.RevisionHash == w.RevisionHash
@@ -149,8 +147,6 @@ func (o *Observer) newAttestationReader(w *world.World) *attestationReader {
 
 // addConfigMap adds the attestations of one ConfigMap. A failed read only counts as Unread, because the decision could be
 // a rollback.
-//
-//guard:i6
 func (r *attestationReader) addConfigMap(ctx context.Context, metadata *metav1.PartialObjectMetadata) {
 	name := metadata.Name
 	memoryKey := fmt.Sprintf("%s/%s/%s/%x", metadata.Namespace, name, metadata.ResourceVersion, r.keysHash)
@@ -195,8 +191,6 @@ func (r *attestationReader) addConfigMap(ctx context.Context, metadata *metav1.P
 
 // addValues adds the values of a ConfigMap that are about the Release or its images. It returns false if getStatement lacks
 // one of their statements.
-//
-//guard:i6
 func (r *attestationReader) addValues(
 	configMap string, verified verifiedConfigMap, getStatement func(statementHash) (*attestation.Statement, bool),
 ) (isComplete bool) {
@@ -233,8 +227,6 @@ func (r *attestationReader) addValues(
 
 // addSignatures adds the signatures that only a duplicate of a statement has. It does not append in place, because the
 // Memory shares these slices.
-//
-//guard:i6
 func addSignatures(found *provenance.Found, duplicate signedValue) {
 	for i, key := range duplicate.keys {
 		if !slices.Contains(found.Keys, key) {
@@ -245,8 +237,6 @@ func addSignatures(found *provenance.Found, duplicate signedValue) {
 }
 
 // verifyConfigMap opens the values of a ConfigMap with the keys of all policies.
-//
-//guard:i6
 func verifyConfigMap(configMap *corev1.ConfigMap, pems []string) (verifiedConfigMap, map[statementHash]*attestation.Statement) {
 	envelopes := attestation.Envelopes(configMap)
 	if len(envelopes) == 0 || len(envelopes) > maxValues {
@@ -306,7 +296,6 @@ func (c *lruCache[K, V]) get(key K) (value V, has bool) {
 	return entry.value, has
 }
 
-//guard:i18
 func (c *lruCache[K, V]) put(key K, value V) {
 	const overhead = 512 // for the key and the list
 	entry := sizedValue[V]{value, memsize.Of(value) + overhead}

@@ -25,8 +25,6 @@ const (
 // findIneffectiveAutoscalers finds the HorizontalPodAutoscalers of blue/green workloads that do not work as their
 // owners expect. A watch would cost more with each autoscaler of the cluster. So the operator lists those of the
 // namespace once for each revision and world.AutoscalerInterval.
-//
-//guard:i18
 func (o *Observer) findIneffectiveAutoscalers(ctx context.Context, w *world.World) {
 	if len(w.BlueGreenSources()) == 0 || w.IsDeleting() {
 		return

@@ -16,8 +16,6 @@ import (
 
 // readCheckTemplates reads the CheckTemplates that the spec and the preconditions name. missing has a message for each one of the
 // spec that does not exist. A missing precondition is no fault of the spec, and only keeps the gate closed.
-//
-//guard:i1
 func (o *Observer) readCheckTemplates(ctx context.Context, w *world.World) (missing []string, err error) {
 	w.CheckTemplates = map[string]*v1alpha2.CheckTemplate{}
 	ofSpec := w.Release.Spec.Checks.Templates()

@@ -110,8 +110,6 @@ func (o *Observer) readOriginal(ctx context.Context, w *world.World, source conf
 
 // isPermanentError reports whether a retry cannot fix an error. Such an error becomes part of the
 // World, because it must prevent promotions, but not rollbacks.
-//
-//guard:i14
 func isPermanentError(err error) bool {
 	var status apierrors.APIStatus
 	if !errors.As(err, &status) {
@@ -126,8 +124,6 @@ func isPermanentError(err error) bool {
 
 // readCopies reads the copies that belong to the Release, and all objects with the name of a copy
 // that it needs.
-//
-//guard:i14
 func (o *Observer) readCopies(ctx context.Context, w *world.World) error {
 	rel := &w.Release
 	needed := w.NeededCopies(&rel.Status)
@@ -200,8 +196,6 @@ func (o *Observer) addCopy(
 
 // getMetadata returns the metadata of an object, or nil if it does not exist. It asks the API
 // server before it returns nil, because the cache can be late and does not contain all objects.
-//
-//guard:i14
 func (o *Observer) getMetadata(ctx context.Context, namespace string, ref v1alpha2.ConfigRef) (*metav1.PartialObjectMetadata, error) {
 	key := client.ObjectKey{Namespace: namespace, Name: ref.Name}
 	for _, reader := range []client.Reader{o.Client, o.Live} {

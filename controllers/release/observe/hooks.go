@@ -22,8 +22,6 @@ import (
 )
 
 // readHooks adds the newest hook Job of each jobRef to objects. problems says why the Release cannot use some of them.
-//
-//guard:i20
 func (o *Observer) readHooks(ctx context.Context, w *world.World, objects *resolved.Objects) (problems []string, err error) {
 	w.Hooks.Writes = map[string]world.HookWrite{}
 	objects.Hooks = map[string]v1alpha2.JobSpec{}
@@ -70,8 +68,6 @@ type hookJob struct {
 }
 
 // readHookJob reads a stored Job once.
-//
-//guard:i6
 func (o *Observer) readHookJob(ctx context.Context, namespace string, stored hook.Stored) (hookJob, error) {
 	memoryKey := objectKey{namespace, string(v1alpha2.JobKind), stored.Job}
 	if known, has := o.Memory.hookJobs.get(memoryKey, o.scope+stored.UID); has {

@@ -64,8 +64,6 @@ func (o *Observer) listSlots(ctx context.Context, w *world.World, pods podsBySlo
 }
 
 // readInstance reads the object of an instance, which already has its slot, its name and its Pods.
-//
-//guard:i19
 func (o *Observer) readInstance(ctx context.Context, w *world.World, instance *world.Instance) error {
 	object, err := o.getInstance(ctx, w, instance)
 	if object == nil {
@@ -108,8 +106,6 @@ func (o *Observer) readInstance(ctx context.Context, w *world.World, instance *w
 }
 
 // getInstance returns the object with the name of an instance, or nil.
-//
-//guard:i18
 func (o *Observer) getInstance(ctx context.Context, w *world.World, instance *world.Instance) (client.Object, error) {
 	status := &w.Release.Status
 	slot := instance.Slot
@@ -142,8 +138,6 @@ func (o *Observer) getInstance(ctx context.Context, w *world.World, instance *wo
 }
 
 // isForeign reports whether an object has the name of a slot, but the Release cannot use it.
-//
-//guard:i19
 func isForeign(object client.Object, release string, slot v1alpha2.Slot) bool {
 	owner := object.GetLabels()[v1alpha2.ReleaseLabel]
 	if v1alpha2.SlotOf(slot.Kind, object.GetLabels()) != slot || cmp.Or(owner, release) != release {
@@ -171,8 +165,6 @@ func addCopiesInUse(w *world.World, object metav1.Object, pod corev1.PodSpec) {
 }
 
 // readJobsOfCronJobs reads their unfinished Jobs, which can start more Pods with the copies of an earlier revision.
-//
-//guard:i19
 func (o *Observer) readJobsOfCronJobs(ctx context.Context, w *world.World) error {
 	var jobs batchv1.JobList
 	if err := o.listLabeled(ctx, &w.Release, &jobs); err != nil {

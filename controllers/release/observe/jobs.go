@@ -24,8 +24,6 @@ import (
 
 // readJobs reads the check Jobs and pre-promotion Jobs. If the status names a Job that is not in the cache, it asks the
 // API server. The cache can be late, and has only Jobs with the Release's label.
-//
-//guard:i8
 func (o *Observer) readJobs(ctx context.Context, w *world.World, pods []corev1.Pod) error {
 	rel := &w.Release
 	var jobs batchv1.JobList
@@ -80,8 +78,6 @@ func (o *Observer) readPodsOfJob(ctx context.Context, job *batchv1.Job) (pods []
 
 // A process that shuts down gracefully exits with 0, and Kubernetes then counts its deleted Pod as a success. lacksPodOfResult reports
 // whether a Job has succeeded or used up its retries with a Pod that is gone, or that was stopped.
-//
-//guard:i20
 func lacksPodOfResult(job *batchv1.Job, pods []corev1.Pod) bool {
 	undisturbed := map[corev1.PodPhase]int32{}
 	for i := range pods {
@@ -107,8 +103,6 @@ func lacksPodOfResult(job *batchv1.Job, pods []corev1.Pod) bool {
 }
 
 // unfinishedJobNames returns the names of the check Jobs and pre-promotion Jobs that have no result yet.
-//
-//guard:i20
 func unfinishedJobNames(status *v1alpha2.ReleaseStatus) (names []string) {
 	for _, check := range status.Checks {
 		if check.Job != nil && check.State != v1alpha2.CheckPassed && check.State != v1alpha2.CheckFailed {
@@ -124,8 +118,6 @@ func unfinishedJobNames(status *v1alpha2.ReleaseStatus) (names []string) {
 }
 
 // jobOf describes a Job. pods are all Pods of the Release.
-//
-//guard:i8
 func jobOf(rel *v1alpha2.Release, object *batchv1.Job, pods []corev1.Pod) world.Job {
 	job := world.Job{
 		Name:            object.Name,
@@ -178,8 +170,6 @@ func jobOf(rel *v1alpha2.Release, object *batchv1.Job, pods []corev1.Pod) world.
 
 // addTestState adds what a Pod says about its Job. Kubernetes never finishes a Job whose sidecar keeps running, so the
 // containers of the test decide then.
-//
-//guard:i8
 func addTestState(job *world.Job, pod *corev1.Pod) {
 	state, since := caches.TestStateOf(pod)
 	switch state {

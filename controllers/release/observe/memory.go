@@ -96,8 +96,6 @@ type configData struct {
 }
 
 // knowsKeys reports whether the description says for each key whether it exists.
-//
-//guard:i1
 func (c configData) knowsKeys(keys []configcopy.Key) bool {
 	return !slices.ContainsFunc(keys, func(key configcopy.Key) bool {
 		_, isKnown := c.keys[key.Name]
@@ -127,8 +125,6 @@ func keyOf(object client.Object) objectKey {
 }
 
 // versionOf changes whenever the hashed fields of an object do. Writes of a status leave the generation as it is.
-//
-//guard:i1
 func versionOf(object client.Object) string {
 	switch object.(type) {
 	case *v1alpha2.Release, *appsv1.Deployment:
@@ -137,7 +133,6 @@ func versionOf(object client.Object) string {
 	return object.GetResourceVersion()
 }
 
-//guard:i1
 func (c *versionCache[V]) get(key objectKey, version string) (value V, has bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -14,8 +14,6 @@ import (
 )
 
 // readReleaseIndex reads what the ReleaseIndex says about the namespace of the Release.
-//
-//guard:i1
 func (o *Observer) readReleaseIndex(ctx context.Context, w *world.World) error {
 	o.index = &v1alpha2.ReleaseIndex{}
 	key := client.ObjectKey{Namespace: w.Release.Namespace, Name: v1alpha2.IndexName}

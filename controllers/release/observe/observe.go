@@ -180,8 +180,6 @@ func (o *Observer) verifyReceipts(_ context.Context, w *world.World) error {
 }
 
 // resolveSpec reads the objects that the spec names, and sets the Spec, the SpecHash and the SpecProblems of the World.
-//
-//guard:i1
 func (o *Observer) resolveSpec(ctx context.Context, w *world.World) error {
 	written := w.Release.Spec
 	problems, err := o.readCheckTemplates(ctx, w)

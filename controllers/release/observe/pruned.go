@@ -32,8 +32,6 @@ const prunedMemory = 5 * time.Second
 // findPrunedObjects looks for the objects that a promoted revision needs, and that the newest spec no longer names. Helm and the
 // GitOps tools delete such objects. A watch would cost more with each ServiceAccount of the cluster, and there is usually no such
 // object, so the operator asks the API server. While a Pod waits for a volume, it also asks about the claims that the spec still names.
-//
-//guard:i18
 func (o *Observer) findPrunedObjects(ctx context.Context, w *world.World) {
 	hasUnschedulablePods := func(instance *world.Instance) bool { return instance.UnschedulablePods() > 0 }
 	stillNamed := world.ObjectsThatPodsNeed(w.Spec)
@@ -82,8 +80,6 @@ func (o *Observer) isGone(ctx context.Context, w *world.World, object v1alpha2.R
 const dependencyMemory = 10 * time.Minute
 
 // readDependencies reads the required objects that need the marks of package pruning, and those that the status lists as kept.
-//
-//guard:i18
 func (o *Observer) readDependencies(ctx context.Context, w *world.World) {
 	status := &w.Release.Status
 	names := slices.Clone(status.KeptObjects)
@@ -214,8 +210,6 @@ func (o *Observer) findPrunedServices(ctx context.Context, w *world.World) {
 
 // findInHelmRelease looks for an object in the current version of its Helm release. A rollback must not wait for this read, so an
 // error only leaves the question open.
-//
-//guard:i2
 func (o *Observer) findInHelmRelease(ctx context.Context, namespace string, object world.ObjectName, marks pruning.Marks) pruning.Presence {
 	if marks.Tool != application.Helm {
 		return pruning.MayRemain

@@ -26,8 +26,6 @@ import (
 
 // ownStatus returns the status of a Release. Of a status from a backup, it keeps only the counters, the history, the
 // pending reviews and who wrote which change. All other hashes in such a status are for another UID and another key.
-//
-//guard:i1
 func ownStatus(rel *v1alpha2.Release) v1alpha2.ReleaseStatus {
 	status := rel.Status
 	if status.UID == "" || status.UID == string(rel.UID) {
@@ -49,8 +47,6 @@ func restorersOf(w *world.World) []string {
 
 // After a restore from a backup, the Release has no active revision, but its Services are still routed.
 // readBackupIfRestored reads the revision that they select.
-//
-//guard:i1
 func (o *Observer) readBackupIfRestored(ctx context.Context, w *world.World) error {
 	status := &w.Release.Status
 	if status.Active != nil || status.Switch != nil {
@@ -74,8 +70,6 @@ func (o *Observer) readBackupIfRestored(ctx context.Context, w *world.World) err
 
 // awaitBackup returns an error if the cache has only the Service or only the Deployment of a backup so far. The
 // operator would otherwise unroute that Service, or replace that Deployment.
-//
-//guard:i2
 func (o *Observer) awaitBackup(ctx context.Context, w *world.World) error {
 	rel := &w.Release
 	for i := range w.Services {
@@ -110,8 +104,6 @@ func (o *Observer) awaitBackup(ctx context.Context, w *world.World) error {
 //
 // The ReleaseIndex has the digest that a deleted Release has left. That is more reliable, because a rollback after an earlier return
 // gives the Pods another label than their stored revision has.
-//
-//guard:i1
 func (o *Observer) readRestoredRevision(ctx context.Context, w *world.World) error {
 	all, err := o.listControllerRevisions(ctx, &w.Release)
 	deployment := w.RestoredDeployment()
@@ -145,8 +137,6 @@ func (o *Observer) readRestoredRevision(ctx context.Context, w *world.World) err
 
 // readRestoredCopies reads the copies that the restored revision uses. The hash of a Secret depends on the key of the
 // cluster, so the operator computes each hash again.
-//
-//guard:i1
 func (o *Observer) readRestoredCopies(ctx context.Context, w *world.World) error {
 	rel := &w.Release
 	copies := copiesUsedBy(w.RestoredRevision(), rel.Name)
@@ -182,8 +172,6 @@ func (o *Observer) readRestoredCopies(ctx context.Context, w *world.World) error
 
 // copiesUsedBy returns the copies of a restored revision. If the backup lacks the stored revision, only the Pod templates
 // name the copies. Such a copy has no Name and no Hash yet.
-//
-//guard:i1
 func copiesUsedBy(restored revision.Revision, release string) []v1alpha2.ConfigSnapshot {
 	copies := slices.Clone(restored.Config)
 	for _, workload := range restored.Workloads {

@@ -19,8 +19,6 @@ import (
 )
 
 // readStoredRevisions lists the ControllerRevisions of the Release, and reads those whose digest the status has.
-//
-//guard:i13
 func (o *Observer) readStoredRevisions(ctx context.Context, w *world.World) error {
 	rel := &w.Release
 	listed, err := o.listControllerRevisions(ctx, rel)
@@ -74,8 +72,6 @@ func (o *Observer) listControllerRevisions(ctx context.Context, rel *v1alpha2.Re
 
 // decodeRevision reads a ControllerRevision once, because its data never changes. object needs only its namespace and name.
 // The result has no name if the object does not exist.
-//
-//guard:i18
 func (o *Observer) decodeRevision(ctx context.Context, object *appsv1.ControllerRevision) (world.RevisionObject, error) {
 	memory := o.Memory
 	stored, known := memory.revisions.get(object.UID)

@@ -19,8 +19,6 @@ import (
 )
 
 // readRotatingCopies reads the copies that rotate. They show whether a changed Secret still belongs to a known revision.
-//
-//guard:i14
 func (o *Observer) readRotatingCopies(ctx context.Context, w *world.World) error {
 	w.Secrets = configcopy.Secrets{
 		Rotators:  approval.TrustedTo(w.Policies, v1alpha2.RotateSecrets),
@@ -42,8 +40,6 @@ func (o *Observer) readRotatingCopies(ctx context.Context, w *world.World) error
 
 // readEarlierSecrets reads the Secrets that the spec no longer uses, but that still rotate or that the active revision uses.
 // It asks only the cache whether they exist, because people often delete them.
-//
-//guard:i14
 func (o *Observer) readEarlierSecrets(ctx context.Context, w *world.World) error {
 	copies := w.RotatingCopies()
 	if active := w.Release.Status.Active; active != nil {

@@ -216,8 +216,6 @@ func (o *Observer) readPreview(ctx context.Context, w *world.World, preview *wor
 
 // getActiveService reads an active Service. The operator cancels a promotion that seems to have moved no Service. So during a
 // promotion, it asks the API server about a Service that has not moved in the cache.
-//
-//guard:i12
 func (o *Observer) getActiveService(ctx context.Context, rel *v1alpha2.Release, name string) (*corev1.Service, error) {
 	svc, err := getService(ctx, o.Client, rel.Namespace, name)
 	current := rel.Status.Switch
@@ -270,8 +268,6 @@ const maxEpochAhead = 1_000_000_000
 // only-releases-route-traffic protects it afterwards. If the policy was missing, a user may have written the
 // largest possible number, after which no switch would be possible. So an epoch far ahead of statusEpoch is
 // invalid.
-//
-//guard:i5
 func epochOf(svc *corev1.Service, statusEpoch int64) int64 {
 	if svc.Labels[v1alpha2.ReleaseLabel] == "" {
 		return 0
@@ -294,8 +290,6 @@ const serviceTypeTooLarge corev1.ServiceType = "TooLarge"
 const maxServiceBytes = 64 << 10
 
 // whyUnsupported says why the operator cannot switch a Service, and how to fix that.
-//
-//guard:i12
 func whyUnsupported(svc *corev1.Service) string {
 	const use = ". Use a Service of type ClusterIP, NodePort or LoadBalancer"
 	switch {
@@ -340,8 +334,6 @@ const maxSlices = 4
 // readEndpoints counts the endpoints of an active Service. The cache can miss the EndpointSlices of
 // a new Service. So if the cache has none, the operator asks the API server. It does not ask about a new Service
 // without a selector while the Release has no Pods.
-//
-//guard:i18
 func (o *Observer) readEndpoints(ctx context.Context, w *world.World, svc *world.Service) (world.Endpoints, error) {
 	cached, err := listEndpointSlices(ctx, o.Client, w, svc.Name)
 	selectsNothing := len(svc.Selector) == 0 || svc.Unrouted
@@ -439,8 +431,6 @@ func isReadyEndpoint(c discoveryv1.EndpointConditions) bool { return c.Ready == 
 
 // getsTraffic reports whether a node can send traffic to an endpoint. That includes a
 // terminating endpoint that still serves: nodes use it when no endpoint is ready.
-//
-//guard:i1
 func getsTraffic(c discoveryv1.EndpointConditions) bool {
 	servesWhileTerminating := isTerminatingEndpoint(c) && (c.Serving == nil || *c.Serving)
 	return isReadyEndpoint(c) || servesWhileTerminating

@@ -37,8 +37,6 @@ import (
 
 // addSource reads the source of a workload with the Pods that it still runs, and adds it to the World and to objects. The Release of
 // the World inherits the labels of the first source. problem says why the Release cannot use the source.
-//
-//guard:i1
 func (o *Observer) addSource(
 	ctx context.Context, w *world.World, workload v1alpha2.WorkloadSpec, objects *resolved.Objects,
 ) (problem string, err error) {
@@ -75,8 +73,6 @@ func (o *Observer) addSource(
 
 // readAdoptedPods reads the ReplicaSets of a source from the API server. A paused Deployment gets no new ReplicaSets, so the Memory
 // keeps an empty result for as long as the Deployment stays paused and without Pods.
-//
-//guard:i1
 func (o *Observer) readAdoptedPods(
 	ctx context.Context, w *world.World, deployment *appsv1.Deployment, source *world.Source,
 ) (problem string, err error) {
@@ -127,8 +123,6 @@ func emptySource(kind v1alpha2.ConfigKind) client.Object {
 
 // readSource reads a source, which is the Deployment or CronJob in spec.workloads, into object. It verifies who changed the
 // source. problem says why the Release cannot use it.
-//
-//guard:i1
 func (o *Observer) readSource(
 	ctx context.Context, w *world.World, workload v1alpha2.WorkloadSpec, object client.Object,
 ) (source world.Source, changes []configcopy.Change, problem string, err error) {
@@ -179,8 +173,6 @@ func addChangeCause(w *world.World, object client.Object) {
 }
 
 // describeSource returns the hash and the signed changes of a source, from the Memory if it has this version.
-//
-//guard:i1
 func (o *Observer) describeSource(ref v1alpha2.ConfigRef, object client.Object) (signedContent, error) {
 	version := o.scope + versionOf(object)
 	if contents, known := o.Memory.sources.get(keyOf(object), version); known {
@@ -237,8 +229,6 @@ func sourceOf(object client.Object, rel *v1alpha2.Release, hash string) world.So
 }
 
 // checkSize fails for content that is too large to hash.
-//
-//guard:i18
 func checkSize(content any) error {
 	if bytes := memsize.Of(content); bytes > maxTemplateBytes {
 		return fmt.Errorf("its template takes %d KiB of memory, and the limit is %d KiB", bytes>>10, maxTemplateBytes>>10)
@@ -247,8 +237,6 @@ func checkSize(content any) error {
 }
 
 // boundedSourceHash returns the hash of a workload that people wrote, unless it is too large.
-//
-//guard:i18
 func boundedSourceHash(content v1alpha2.Workload) (string, error) {
 	if err := checkSize(content); err != nil {
 		return "", err
@@ -257,8 +245,6 @@ func boundedSourceHash(content v1alpha2.Workload) (string, error) {
 }
 
 // boundedHash returns the hash of a template that people wrote, unless it is too large.
-//
-//guard:i18
 func boundedHash(template corev1.PodTemplateSpec) (string, error) {
 	if err := checkSize(template); err != nil {
 		return "", err
@@ -305,8 +291,6 @@ func (o *Observer) readReplicaSets(
 }
 
 // takeTemplateFromPods gives a ReplicaSet the template that its Pods run, if one of them runs another template.
-//
-//guard:i6
 func (o *Observer) takeTemplateFromPods(ctx context.Context, set *appsv1.ReplicaSet) error {
 	if checkSize(set.Spec.Template) != nil {
 		return nil // The caller rejects it.
@@ -415,8 +399,6 @@ func (o *Observer) noteUnusedSource(w *world.World, deployment *appsv1.Deploymen
 }
 
 // hasEarlierContent reports whether the signed changes of an object show its current content before some other content.
-//
-//guard:i17
 func hasEarlierContent(contents signedContent) bool {
 	isCurrent := func(change configcopy.Change) bool { return change.Hash == contents.hash }
 	first := slices.IndexFunc(contents.changes, isCurrent)

@@ -73,8 +73,6 @@ func listPods(ctx context.Context, reader client.Reader, rel *v1alpha2.Release) 
 const podsAtOnce = 50
 
 // livePods yields all Pods that a selector matches, from the API server. The cache has only the Pods of Releases, and can be late.
-//
-//guard:i18
 func livePods(ctx context.Context, live client.Reader, namespace string, selector labels.Selector) iter.Seq2[*corev1.Pod, error] {
 	filter := &client.ListOptions{Namespace: namespace, LabelSelector: selector}
 	return paging.List[*corev1.Pod](ctx, live, &corev1.PodList{}, paging.Limits{PageSize: podsAtOnce}, filter)
@@ -192,8 +190,6 @@ func podOf(object *corev1.Pod) world.Pod {
 
 // countReadyPods counts the ready Pods. The status of a Deployment has this number too, but it can be late: two controllers
 // have to write it, and they work on every Deployment of the cluster. That would delay rollbacks.
-//
-//guard:i3
 func countReadyPods(pods []world.Pod) (n int32) {
 	for _, pod := range pods {
 		if pod.IsServing() {

@@ -64,8 +64,6 @@ var errNoData = explainedError{errors.New("the response lacks the data that the 
 
 // requireData is the function required. The macro all is true for an empty list, and a test for its size would make missing data
 // a no. So required(list).all(...) makes it an error.
-//
-//guard:i8
 func requireData(value ref.Val) ref.Val {
 	sized, hasSize := value.(traits.Sizer)
 	if value == types.NullValue || (hasSize && sized.Size() == types.IntZero) {
@@ -122,8 +120,6 @@ type Verdict struct {
 }
 
 // Evaluate evaluates a response body. Its errors are messages for the team of the Release.
-//
-//guard:i8
 func (j *Judge) Evaluate(body []byte, request apirequest.Request, subject apirequest.AskedRevision, now time.Time) (Verdict, error) {
 	var answer any
 	err := jsonsize.Unmarshal(body, &answer, jsonsize.ObjectLimit)
@@ -170,8 +166,6 @@ func (j *Judge) Evaluate(body []byte, request apirequest.Request, subject apireq
 }
 
 // An empty text is part of every text, and all is true for an empty list. So a variable without a value is an error.
-//
-//guard:i8
 func valueOrError(value, problem string) any {
 	if value == "" {
 		return types.WrapErr(explainedError{errors.New(problem)})
@@ -179,7 +173,6 @@ func valueOrError(value, problem string) any {
 	return value
 }
 
-//guard:i8
 func listOrError(values apirequest.Values) any {
 	list, err := values.Get()
 	if err != nil {

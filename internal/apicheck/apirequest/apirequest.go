@@ -53,8 +53,6 @@ type Values struct {
 const maxValues = 64
 
 // Get returns the list. A query for each element of an empty list would always pass, so that is an error too.
-//
-//guard:i8
 func (v Values) Get() ([]string, error) {
 	switch {
 	case v.Problem != "" || len(v.List) == 0:
@@ -113,8 +111,6 @@ var (
 )
 
 // Build returns one request, or one for each image or ticket. Its errors are messages for the team of the Release.
-//
-//guard:i8
 func Build(api *v1alpha2.APICheck, subject AskedRevision, now time.Time) (requests []Request, err error) {
 	values := map[string]string{
 		v1alpha2.QueryNamespace:  subject.Namespace,
@@ -155,8 +151,6 @@ func Build(api *v1alpha2.APICheck, subject AskedRevision, now time.Time) (reques
 }
 
 // fillRequest replaces all placeholders in a single pass, so a value can never bring in another placeholder.
-//
-//guard:i8
 func fillRequest(api *v1alpha2.APICheck, values map[string]string) (Request, error) {
 	var plain, escaped []string
 	for _, placeholder := range placeholdersOf(api) {

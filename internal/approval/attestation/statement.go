@@ -75,8 +75,6 @@ var hostAccount = regexp.MustCompile(`^([a-z]+:)[^\s#@]*(#[0-9]+)$`)
 
 // SplitAccount splits an account such as github:alice#583231 into github:alice and github:#583231. People can
 // change their login, but not their ID. For any other name, SplitAccount returns that name and an empty ID.
-//
-//guard:i6
 func SplitAccount(account string) (login, id string) {
 	if !strings.Contains(account, "#") { // Most names have no ID, and the regular expression is slow.
 		return account, ""
@@ -90,8 +88,6 @@ func SplitAccount(account string) (login, id string) {
 }
 
 // NamesAccount reports whether a name from a list of bots stands for an account. If the name has an ID, only that ID counts.
-//
-//guard:i6
 func NamesAccount(name, account string) bool {
 	login, id := SplitAccount(account)
 	if _, namedID := SplitAccount(name); namedID != "" {
@@ -106,8 +102,6 @@ var dependencyBots = []string{"github:dependabot[bot]", "github:renovate[bot]#29
 
 // IsIndependentBot reports whether a person can review what a bot writes, because they cannot control it.
 // That holds for Dependabot, Renovate, and the trusted bots that attest --bot names.
-//
-//guard:i6
 func IsIndependentBot(account string, trustedBots []string) bool {
 	return slices.ContainsFunc(slices.Concat(dependencyBots, trustedBots), func(bot string) bool { return NamesAccount(bot, account) })
 }

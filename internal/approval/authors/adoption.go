@@ -13,8 +13,6 @@ import (
 
 // unseenTemplates returns the adopted sources in which the webhook never saw the template of their Pods. That template comes from a
 // ReplicaSet, whose changes the webhook does not sign.
-//
-//guard:i6
 func (o Objects) unseenTemplates() (unknown v1alpha2.UnknownAuthors) {
 	for _, source := range o.Adopted {
 		hasTemplate := func(change configcopy.Change) bool {
@@ -31,8 +29,6 @@ func (o Objects) unseenTemplates() (unknown v1alpha2.UnknownAuthors) {
 // config has the candidate's snapshots.
 //
 // Helm recreates its hooks in each apply, so a hook is never that old. The result names such a hook before the excusable objects.
-//
-//guard:i6
 func Adopt(r Record, config []v1alpha2.ConfigSnapshot, writes Writes) (next Record, isExcused bool) {
 	if writes.Objects.Active != nil && !r.onlyReturningConfigIsUnsigned(config, writes) {
 		return r, false
@@ -49,8 +45,6 @@ func Adopt(r Record, config []v1alpha2.ConfigSnapshot, writes Writes) (next Reco
 
 // A team can turn off an adopted workload, and turn it on again. Its ConfigMap is then still older than the policy.
 // onlyReturningConfigIsUnsigned reports whether such objects are the only reason for an unknown author.
-//
-//guard:i6
 func (r Record) onlyReturningConfigIsUnsigned(config []v1alpha2.ConfigSnapshot, writes Writes) bool {
 	if len(r.Unsigned) == 0 || len(r.Names) == 0 || writes.Git.Attested.Release {
 		return false

@@ -76,8 +76,6 @@ type Writes struct {
 
 // Next adds the users who changed the candidate's objects or routing, and lists each reason why an author is unknown. replaced has the
 // Versions of the candidate that this one has just replaced, if any.
-//
-//guard:i6
 func Next(previous Record, writes Writes, replaced []v1alpha2.ConfigSnapshot) Record {
 	git := writes.attested()
 	resets := slices.Concat(writes.Objects.resets(replaced), writes.Objects.routeResets(previous.Routes))
@@ -106,8 +104,6 @@ func Next(previous Record, writes Writes, replaced []v1alpha2.ConfigSnapshot) Re
 }
 
 // Inherit adds the authors of a replaced candidate, because its successor contains its changes. Next decides which unknown authors stay.
-//
-//guard:i6
 func (r Record) Inherit(replaced Record) Record {
 	for _, name := range replaced.Names {
 		r = r.with(replaced.ChangedBy[name], name)
@@ -119,8 +115,6 @@ func (r Record) Inherit(replaced Record) Record {
 }
 
 // with adds authors, and stores the first thing that each has changed, so that they can learn why they cannot approve.
-//
-//guard:i6
 func (r Record) with(what string, names ...string) Record {
 	r.Names = merge(r.Names, names)
 	for _, name := range names {
@@ -136,8 +130,6 @@ func (r Record) with(what string, names ...string) Record {
 
 // hasRoomFor reports whether the status can hold more authors. If not, the writers of an object count as unknown, so that a user with
 // many accounts cannot block the candidate.
-//
-//guard:i6
 func (r Record) hasRoomFor(names []string) bool {
 	return len(merge(r.Names, names)) <= approval.MaxAuthors
 }
@@ -150,8 +142,6 @@ func merge(a, b []string) []string {
 }
 
 // bounded removes duplicates, and the entries beyond the limit of their cause.
-//
-//guard:i6
 func bounded(all v1alpha2.UnknownAuthors) (kept v1alpha2.UnknownAuthors) {
 	for _, unknown := range all {
 		if !slices.Contains(kept, unknown) && len(kept.Only(unknown.Cause)) < maxUnknownPerCause {

@@ -49,8 +49,6 @@ func (list Changes) fields() sets.Set[string] {
 }
 
 // without removes some fields, and each change that had no others. A change whose fields are forgotten stays.
-//
-//guard:i6
 func (list Changes) without(fields sets.Set[string]) (rest Changes) {
 	for _, change := range list {
 		wasForgotten := isForgotten(change)
@@ -65,8 +63,6 @@ func (list Changes) without(fields sets.Set[string]) (rest Changes) {
 func isForgotten(change v1alpha2.AuthoredChange) bool { return len(change.Fields) == 0 }
 
 // With adds the fields that the list lacks. The changes of the same people share an entry, and so do all forgotten changes.
-//
-//guard:i6
 func (list Changes) With(changes ...v1alpha2.AuthoredChange) Changes {
 	for _, change := range slices.Backward(Changes(changes).without(list.fields())) {
 		i := slices.IndexFunc(list, func(old v1alpha2.AuthoredChange) bool {
@@ -91,8 +87,6 @@ func (list Changes) With(changes ...v1alpha2.AuthoredChange) Changes {
 }
 
 // AfterPromotion drops the forgotten changes, and keeps the latest others that fit into half of the capacity.
-//
-//guard:i6
 func (list Changes) AfterPromotion() (kept Changes) {
 	room := maxChangedFields / 2
 	for _, change := range list {
@@ -106,8 +100,6 @@ func (list Changes) AfterPromotion() (kept Changes) {
 }
 
 // withFieldsBy adds nothing if there is no writer or no field.
-//
-//guard:i6
 func (list Changes) withFieldsBy(writers v1alpha2.AuthoredChange, fields []string) Changes {
 	hasWriter := len(writers.Authors) > 0 || writers.HasUnknownAuthor
 	if !hasWriter || len(fields) == 0 {
@@ -118,20 +110,14 @@ func (list Changes) withFieldsBy(writers v1alpha2.AuthoredChange, fields []strin
 }
 
 // HasUnknownAuthor reports whether the author of any change is unknown.
-//
-//guard:i6
 func (list Changes) HasUnknownAuthor() bool {
 	return slices.ContainsFunc(list, func(change v1alpha2.AuthoredChange) bool { return change.HasUnknownAuthor })
 }
 
 // Except removes the fields of other changes. Only AfterPromotion removes a forgotten change.
-//
-//guard:i6
 func (list Changes) Except(other Changes) Changes { return list.without(other.fields()) }
 
 // WithRolledBack attributes the changed fields of a rolled-back revision to its authors. fields is empty if its content is lost.
-//
-//guard:i6
 func (list Changes) WithRolledBack(failed *v1alpha2.ActiveStatus, fields []string) Changes {
 	return list.without(sets.New(fields...)).With(v1alpha2.AuthoredChange{
 		RevisionNumber:   failed.RevisionNumber,
@@ -150,8 +136,6 @@ type Baseline struct {
 }
 
 // ChangedFields returns a hash of each field in which a revision differs from the active revision, with its value.
-//
-//guard:i6
 func (b Baseline) ChangedFields(content *revision.Revision) []string {
 	return HashChanges(b.Active, content, b.Settings)
 }
@@ -166,8 +150,6 @@ type Attribution struct {
 }
 
 // Attribute returns the Attribution of a new candidate. replaced is the candidate before it, or nil.
-//
-//guard:i6
 func Attribute(content revision.Revision, base Baseline, replaced *v1alpha2.CandidateStatus, writes Writes) Attribution {
 	replaced = cmp.Or(replaced, &v1alpha2.CandidateStatus{})
 	fields := base.ChangedFields(&content)
@@ -194,8 +176,6 @@ func Attribute(content revision.Revision, base Baseline, replaced *v1alpha2.Cand
 
 // latestWriters returns who has written the Release or some changed objects since the replaced candidate. A user who only gives
 // an object the content of the active revision again, as helm rollback does, writes nothing.
-//
-//guard:i6
 func (w Writes) latestWriters(replaced *v1alpha2.CandidateStatus, objects []ChangedObject) v1alpha2.AuthoredChange {
 	active := w.Objects.Active
 	all := noWriters
@@ -228,8 +208,6 @@ func (w Writes) latestWriters(replaced *v1alpha2.CandidateStatus, objects []Chan
 }
 
 // WithRepeated adds the authors of each rolled-back or withdrawn change that the candidate's fields repeat, even in part.
-//
-//guard:i6
 func (r Record) WithRepeated(earlier Changes, fields []string, people identity.Rule) Record {
 	changed := sets.New(fields...)
 	for _, change := range earlier {
@@ -246,8 +224,6 @@ func (r Record) WithRepeated(earlier Changes, fields []string, people identity.R
 
 // withPeople adds the people among the writers of an earlier change. A service account among the authors would let a policy deny that
 // change forever, even after a person has applied it.
-//
-//guard:i6
 func (r Record) withPeople(what string, users []string, people identity.Rule) Record {
 	return r.with(what, slices.DeleteFunc(slices.Clone(users), func(user string) bool { return !people.IsPerson(user) })...)
 }
@@ -255,8 +231,6 @@ func (r Record) withPeople(what string, users []string, people identity.Rule) Re
 func (r Record) hasAll(users []string) bool { return sets.New(r.Names...).HasAll(users...) }
 
 // WithRolledBack adds the authors of a rolled-back revision, whose changes the spec still has.
-//
-//guard:i6
 func (r Record) WithRolledBack(failed *v1alpha2.ActiveStatus) Record {
 	return r.with(describeRolledBack(failed.RevisionNumber), failed.Authors...)
 }

@@ -27,8 +27,6 @@ import (
 const maxSettings = 2048
 
 // SettingsOf identifies the lines of a ConfigMap. If there are too many, it returns nil, and the ConfigMap counts as one value.
-//
-//guard:i18
 func SettingsOf(configMap *corev1.ConfigMap) []textdiff.Setting {
 	lines := len(configMap.Data) + len(configMap.BinaryData)
 	for _, text := range configMap.Data {
@@ -58,8 +56,6 @@ var listPosition = regexp.MustCompile(`\[\d+\]`)
 //
 // Each new tag replaces the old tag, and each ConfigMap with a generated name replaces the old ConfigMap. Unrelated revisions
 // share these removals, so they get no hash.
-//
-//guard:i6
 func HashChanges(before, after *revision.Revision, settings map[string][]textdiff.Setting) []string {
 	before = cmp.Or(before, &revision.Revision{})
 	hashes := sets.New[string]()
@@ -98,7 +94,6 @@ func HashChanges(before, after *revision.Revision, settings map[string][]textdif
 	return sets.List(hashes)
 }
 
-//guard:i6
 func hashFields(subject string, changes []jsondiff.Difference) (hashes []string) {
 	for _, change := range changes {
 		if !isBoilerplate(change) {
@@ -110,8 +105,6 @@ func hashFields(subject string, changes []jsondiff.Difference) (hashes []string)
 
 // renamedWorkloads maps each removed workload to the new one at its position, as keys of partsOf. Unlike the routing of Services, it
 // ignores the image, because a new image can be the change that returns.
-//
-//guard:i6
 func renamedWorkloads(before, after *revision.Revision) map[string]string {
 	has := func(r *revision.Revision, subject string) bool {
 		return slices.ContainsFunc(r.Workloads, func(workload v1alpha2.Workload) bool { return subjectOf(workload) == subject })
@@ -131,8 +124,6 @@ func subjectOf(workload v1alpha2.Workload) string { return string(workload.Kind)
 
 // partsOf returns the workloads, Services and pre-promotion Jobs of a revision by kind and name, and its other settings. It omits
 // the API server's defaults, which unrelated changes share.
-//
-//guard:i6
 func partsOf(r *revision.Revision) map[string]any {
 	parts := map[string]any{}
 	for _, workload := range r.Workloads {
@@ -170,8 +161,6 @@ func partsOf(r *revision.Revision) map[string]any {
 }
 
 // isBoilerplate reports whether a difference only accompanies a new or removed item, whose other fields have the content.
-//
-//guard:i6
 func isBoilerplate(change jsondiff.Difference) bool {
 	if change.Before != "" && change.After != "" {
 		return false
@@ -200,8 +189,6 @@ func configFields(r *revision.Revision, config v1alpha2.ConfigSnapshot) map[stri
 
 // predecessorOf returns the earlier version of a ConfigMap or Secret, or the zero value. Kustomize generates a new name for each
 // change, so that can be a removed object whose reference now has the new name.
-//
-//guard:i6
 func predecessorOf(
 	config v1alpha2.ConfigSnapshot, before, after []v1alpha2.ConfigSnapshot, references []jsondiff.Difference,
 ) v1alpha2.ConfigSnapshot {
@@ -225,8 +212,6 @@ func predecessorOf(
 }
 
 // hashField returns a hash of a field's new value, and one of each changed setting in it if both versions are known.
-//
-//guard:i6
 func hashField(subject string, change jsondiff.Difference, oldSettings, newSettings []textdiff.Setting) []string {
 	path := listPosition.ReplaceAllString(change.Path, "[]")
 	hashes := []string{hashChange(subject, path, string(change.After))}
@@ -245,8 +230,6 @@ func hashChange(subject, path, value string) string {
 }
 
 // settingsOfValue identifies the items of a list such as args, or the lines of a script. It is nil for other values.
-//
-//guard:i6
 func settingsOfValue(value jsondiff.Value) []textdiff.Setting {
 	var items []string
 	if err := json.Unmarshal([]byte(value), &items); err == nil {
@@ -260,8 +243,6 @@ func settingsOfValue(value jsondiff.Value) []textdiff.Setting {
 
 // changedSettings returns the new settings, and the keys that are gone. So a change from "limit: 1" to "limit: 2" has nothing in
 // common with a change to "limit: 3".
-//
-//guard:i6
 func changedSettings(before, after []textdiff.Setting) []textdiff.Setting {
 	changed := slices.DeleteFunc(slices.Clone(after), sets.New(before...).Has)
 	keys := sets.New[uint64]()

@@ -35,8 +35,6 @@ func (a Attested) Has(kind v1alpha2.ConfigKind, name string) bool {
 }
 
 // attested omits each Deployment whose adopted Pods have another template. A rollback would restore it, and no attestation has it.
-//
-//guard:i6
 func (w Writes) attested() Attested {
 	git := w.Git.Attested
 	git.Objects = slices.DeleteFunc(slices.Clone(git.Objects), func(ref v1alpha2.ConfigRef) bool {
@@ -47,8 +45,6 @@ func (w Writes) attested() Attested {
 
 // firstAutomationAmong returns a service account that changed the Release for an unknown person, if any. Package approval ignores service
 // accounts while any attestation of the manifests matches, so the status has to name it.
-//
-//guard:i6
 func (w Writes) firstAutomationAmong(names []string) v1alpha2.UnknownAuthors {
 	if automation := automationAmong(names, w.People); len(automation) > 0 && w.Git.IsRequired {
 		return v1alpha2.UnknownAuthors{{Cause: v1alpha2.CauseAutomation, Name: automation[0]}}

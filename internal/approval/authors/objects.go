@@ -51,8 +51,6 @@ func Versions(config []v1alpha2.ConfigSnapshot, sources []v1alpha2.Source) []v1a
 }
 
 // ChangedSources returns the objects in spec.workloads whose content the active revision does not have.
-//
-//guard:i6
 func ChangedSources(sources []v1alpha2.Source, active *v1alpha2.ActiveStatus) (changed []ChangedObject) {
 	activeHashes := map[v1alpha2.ConfigRef]string{}
 	if active != nil {
@@ -69,8 +67,6 @@ func ChangedSources(sources []v1alpha2.Source, active *v1alpha2.ActiveStatus) (c
 }
 
 // withChanges adds who changed an object since the active revision, and returns the changes whose author is unknown.
-//
-//guard:i6
 func (r Record) withChanges(objects Objects, git Attested, people identity.Rule) (Record, v1alpha2.UnknownAuthors) {
 	var unknown v1alpha2.UnknownAuthors
 	for _, ref := range objects.Uncopied {
@@ -108,8 +104,6 @@ func (r Record) withChanges(objects Objects, git Attested, people identity.Rule)
 }
 
 // writersOf returns who changed an object since the active revision.
-//
-//guard:i6
 func (o Objects) writersOf(change ChangedObject) Writers {
 	for _, route := range o.Routes {
 		if route.ref() == change.ConfigRef && route.SelectorNeedsApproval() {
@@ -125,8 +119,6 @@ func (o Objects) writersOf(change ChangedObject) Writers {
 // webhook cannot sign it. The candidate keeps that hook after a newer one has replaced it. Or dana's next upgrade creates the same hook
 // again, from the values that mallory has left. The receipts of the same object do count, because a new leader may
 // lack their keys at first.
-//
-//guard:i6
 func (o Objects) trace(change ChangedObject, earlier []v1alpha2.UnsignedContent) (names []string, unsigned *v1alpha2.UnsignedContent) {
 	writers := o.writersOf(change)
 	uid := o.Receipts.UIDs[change.ConfigRef]
@@ -152,8 +144,6 @@ type reset struct {
 
 // resets returns the objects of a replaced candidate that are as in the active revision again. That includes a deleted optional
 // ConfigMap or workload that only the candidate had, and a recreated optional workload that only the candidate lacked.
-//
-//guard:i6
 func (o Objects) resets(replaced []v1alpha2.ConfigSnapshot) (all []reset) {
 	var active []v1alpha2.ConfigSnapshot
 	if o.Active != nil {
@@ -183,8 +173,6 @@ func (o Objects) resets(replaced []v1alpha2.ConfigSnapshot) (all []reset) {
 }
 
 // withResets adds who made some resets. It returns those whose author is unknown, after the earlier ones that only the status remembers.
-//
-//guard:i6
 func (r Record) withResets(resets []reset, git Attested) (Record, v1alpha2.UnknownAuthors) {
 	isAttested := func(earlier v1alpha2.UnknownAuthor) bool { return git.Has(earlier.Kind, earlier.Name) }
 	unknown := slices.DeleteFunc(r.Unknown.Only(v1alpha2.CauseReverted), isAttested)

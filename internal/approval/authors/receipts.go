@@ -18,7 +18,6 @@ type Writers struct {
 
 var noWriters = Writers{Known: true}
 
-//guard:i6
 func (w Writers) and(other Writers) Writers {
 	return Writers{Names: slices.Concat(w.Names, other.Names), Known: w.Known && other.Known}
 }
@@ -39,8 +38,6 @@ type Receipts struct {
 }
 
 // since returns who changed an object since it had a hash. With an empty hash, it returns all who wrote the object.
-//
-//guard:i6
 func (r Receipts) since(ref v1alpha2.ConfigRef, hash string) Writers {
 	if slices.Contains(r.Kept, ref) {
 		return noWriters // The status has the authors of the stored revision, and remembers those who are unknown.
@@ -57,8 +54,6 @@ func (r Receipts) since(ref v1alpha2.ConfigRef, hash string) Writers {
 
 // writersOf returns who made the changes of an object that follow a hash. The receipts of a recreated object do not reach back to an
 // earlier revision, but its creator wrote all of it.
-//
-//guard:i6
 func (r Receipts) writersOf(ref v1alpha2.ConfigRef, changes []configcopy.Change, hash string) Writers {
 	hasHash := func(change configcopy.Change) bool { return change.Hash == hash }
 	if r.wasCreatedAgain(ref) && !slices.ContainsFunc(changes, hasHash) {
@@ -70,8 +65,6 @@ func (r Receipts) writersOf(ref v1alpha2.ConfigRef, changes []configcopy.Change,
 
 // wasCreatedAgain reports whether the active revision took its content from another object with this name. If the object is the same,
 // receipts that lack that content show that the webhook has missed a change.
-//
-//guard:i6
 func (r Receipts) wasCreatedAgain(ref v1alpha2.ConfigRef) bool {
 	if slices.Contains(r.Hooks, ref) {
 		return true
@@ -82,8 +75,6 @@ func (r Receipts) wasCreatedAgain(ref v1alpha2.ConfigRef) bool {
 
 // rotatesWithoutAuthor reports whether the rotations of a Secret need no author. If a Secret was approved with fixed values, its
 // first rotation does need an author: a user may have pointed the trusted automation at that Secret.
-//
-//guard:i6
 func (r Receipts) rotatesWithoutAuthor(ref v1alpha2.ConfigRef) bool {
 	isRotatingCopy := func(c v1alpha2.ConfigSnapshot) bool { return c.Original() == ref && c.Rotates }
 	isFixedCopy := func(c v1alpha2.ConfigSnapshot) bool { return c.Original() == ref && !c.Rotates }

@@ -35,8 +35,6 @@ func (r Route) ref() v1alpha2.ConfigRef {
 
 // SelectorHistory extracts the changes of the selector from a Service's receipts, oldest first. Each Hash identifies a selector, from
 // none, the hash of the empty selector, to current. A selector that no receipt explains has no authors.
-//
-//guard:i6
 func SelectorHistory(receipts []configcopy.Change, none, current string) []configcopy.Change {
 	history := []configcopy.Change{{Hash: none, Rotation: true}} // The absence of a selector needs no author.
 	continueAt := func(hash string) {
@@ -56,13 +54,10 @@ func SelectorHistory(receipts []configcopy.Change, none, current string) []confi
 
 // SelectorNeedsApproval reports whether the selector contributes to a change of routing. If only the Pod labels have changed, their
 // writers are the authors.
-//
-//guard:i6
 func (r Route) SelectorNeedsApproval() bool {
 	return r.IsAdded || (r.IsRetargeted && r.SelectorHash != r.PromotedSelector)
 }
 
-//guard:i6
 func (r Route) unapprovedSelectorWriters(receipts Receipts) Writers {
 	if r.IsAdded {
 		r.Selectors = r.withoutRevertedSelectors()
@@ -76,8 +71,6 @@ func (r Route) unapprovedSelectorWriters(receipts Receipts) Writers {
 
 // withoutRevertedSelectors omits the other selectors that the Service has had since it first had the current one. Nothing of them
 // remains. For example, Argo Rollouts adds a key to the selector, and the team removes it when it migrates.
-//
-//guard:i6
 func (r Route) withoutRevertedSelectors() (kept []configcopy.Change) {
 	wasReached := false
 	for _, change := range r.Selectors {
@@ -90,7 +83,6 @@ func (r Route) withoutRevertedSelectors() (kept []configcopy.Change) {
 	return kept
 }
 
-//guard:i6
 func (r Route) selectorWriters(receipts Receipts, since string) Writers {
 	if since == r.SelectorHash {
 		return noWriters
@@ -98,7 +90,6 @@ func (r Route) selectorWriters(receipts Receipts, since string) Writers {
 	return receipts.writersOf(r.ref(), r.Selectors, since)
 }
 
-//guard:i6
 func (r Route) portWriters(receipts Receipts, since string) Writers {
 	if since == r.PortsHash {
 		return noWriters
@@ -108,8 +99,6 @@ func (r Route) portWriters(receipts Receipts, since string) Writers {
 
 // routeResets returns the Services whose workload differs from the previous decision. Ports count too, because they choose among the
 // workloads that a selector matches. An added Service already has all its writers as authors.
-//
-//guard:i6
 func (o Objects) routeResets(previous []v1alpha2.CandidateRoute) (all []reset) {
 	for _, route := range o.Routes {
 		i := slices.IndexFunc(previous, func(old v1alpha2.CandidateRoute) bool { return old.Service == route.Service })
@@ -127,8 +116,6 @@ func (o Objects) routeResets(previous []v1alpha2.CandidateRoute) (all []reset) {
 
 // routesToRemember returns the routes that routeResets needs. For the others, the active revision has the same information.
 // An added route can only get lost while a workload is absent.
-//
-//guard:i6
 func (o Objects) routesToRemember() (differing []v1alpha2.CandidateRoute) {
 	for _, route := range o.Routes {
 		differs := route.IsRetargeted || route.SelectorHash != route.PromotedSelector
@@ -142,8 +129,6 @@ func (o Objects) routesToRemember() (differing []v1alpha2.CandidateRoute) {
 
 // NextUnlisted returns the next status.unlistedServices for the protected Services that the spec lacks. A rollback by apply can remove a
 // Service without leaving a candidate, and the next write resets the Release's receipt. Only the status remembers that user then.
-//
-//guard:i6
 func NextUnlisted(stored *v1alpha2.ReleaseStatus, services []string, spec Spec) (next []v1alpha2.UnlistedService) {
 	mayHaveBeenListedAgain := spec.Generation > stored.ObservedGeneration+1
 	for _, name := range services {
@@ -164,8 +149,6 @@ func NextUnlisted(stored *v1alpha2.ReleaseStatus, services []string, spec Spec) 
 }
 
 // withUnlisted adds who removed the Services that the candidate stops protecting, and returns the removals whose author is unknown.
-//
-//guard:i6
 func (r Record) withUnlisted(services []v1alpha2.UnlistedService, people identity.Rule) (Record, v1alpha2.UnknownAuthors) {
 	var unknown v1alpha2.UnknownAuthors
 	for _, service := range services {

@@ -24,8 +24,6 @@ type Spec struct {
 
 // WithSpec adds the users who changed the Release itself, unless a promotion has covered all that they wrote. active and current, the
 // candidate so far, can be nil.
-//
-//guard:i6
 func (r Record) WithSpec(spec Spec, active *v1alpha2.ActiveStatus, current *v1alpha2.CandidateStatus) Record {
 	isCovered := v1alpha2.SpecIsPromoted(spec.Hash, active, current) && !spec.changedSince(current)
 	if !spec.Known || isCovered {
@@ -36,8 +34,6 @@ func (r Record) WithSpec(spec Spec, active *v1alpha2.ActiveStatus, current *v1al
 
 // While the operator is down, Bob can change the Release, and Dana can undo that. Both have changed the candidate, although its spec
 // looks the same as before. changedSince reports whether the receipt of the Release shows such a write.
-//
-//guard:i6
 func (s Spec) changedSince(candidate *v1alpha2.CandidateStatus) bool {
 	if candidate == nil || candidate.ObservedGeneration == s.Generation {
 		return false
@@ -46,8 +42,6 @@ func (s Spec) changedSince(candidate *v1alpha2.CandidateStatus) bool {
 }
 
 // writersSince returns who changed the Release since a candidate. If the operator missed a write, that can be any of the Writers.
-//
-//guard:i6
 func (s Spec) writersSince(candidate *v1alpha2.CandidateStatus) []string {
 	isNextWrite := candidate != nil && candidate.ObservedGeneration+1 == s.Generation
 	if isNextWrite && len(s.Latest) > 0 {

@@ -60,8 +60,6 @@ func (l Logins) String() string {
 }
 
 // ProvePersonalLogin reports whether a user signed in personally.
-//
-//guard:i6
 func (l Logins) ProvePersonalLogin(extra map[string]authenticationv1.ExtraValue) bool {
 	for key, prefix := range l {
 		if slices.ContainsFunc(extra[key], func(value string) bool { return strings.HasPrefix(value, prefix) }) {

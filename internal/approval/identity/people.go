@@ -48,8 +48,6 @@ func compileFlag(flag, pattern string) (*regexp.Regexp, error) {
 }
 
 // IsPerson reports whether a user is a person.
-//
-//guard:i6
 func (r Rule) IsPerson(user string) bool {
 	if OfKubernetes(user) || strings.HasSuffix(user, ".gserviceaccount.com") {
 		return false
@@ -66,8 +64,6 @@ func (r Rule) NamesAutomation(user string) bool {
 }
 
 // OfKubernetes reports whether a user is a ServiceAccount, a node or a component of Kubernetes.
-//
-//guard:i6
 func OfKubernetes(user string) bool { return strings.HasPrefix(user, "system:") }
 
 // Variables returns the expressions of the admission policies' variables, by name.

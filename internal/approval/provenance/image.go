@@ -17,8 +17,6 @@ import (
 )
 
 // ImageSubject returns the subject for an image of a Pod.
-//
-//guard:i6
 func ImageSubject(image string) Subject {
 	parsed := imageref.Parse(image)
 	repository := strings.ToLower(parsed.Name)
@@ -52,8 +50,6 @@ func ImageSubject(image string) Subject {
 
 // repositorySpellings returns the names of one repository, so that a policy applies to every spelling of the image. A container
 // runtime adds the default registry, and ignores the default port.
-//
-//guard:i6
 func repositorySpellings(name string) []string {
 	full, err := reference.ParseNormalizedNamed(name)
 	if err != nil {
@@ -69,8 +65,6 @@ func repositorySpellings(name string) []string {
 
 // PinAttestedTags adds the digests that attestations name for the tags among some images. pinned has the tags that already have a
 // digest, as NAME:TAG@DIGEST. If several attestations name a tag, a pinned digest that is among them stays, or the newest wins.
-//
-//guard:i1
 func PinAttestedTags(policies []approval.Policy, images, pinned []string, read Attestations) []string {
 	pinned = slices.Clone(pinned)
 	for _, image := range images {
@@ -94,8 +88,6 @@ func PinAttestedTags(policies []approval.Policy, images, pinned []string, read A
 
 // attestedDigests returns NAME:TAG@DIGEST for each attestation that names the tag of an image, newest first. An attestation
 // counts only if it is signed for a policy that requires an attestation of this image.
-//
-//guard:i1
 func attestedDigests(policies []approval.Policy, image string, read Attestations) (attested []string) {
 	for _, found := range read.Found {
 		trustsAttestation := func(p approval.Policy) bool {

@@ -48,8 +48,6 @@ type Found struct {
 }
 
 // SignedFor reports whether a key of the policy has signed the attestation.
-//
-//guard:i6
 func (f Found) SignedFor(policy approval.Policy) bool {
 	if policy.Attestations == nil {
 		return false
@@ -88,8 +86,6 @@ type Result struct {
 }
 
 // Trace returns the changes of each subject since the active revision, which can be nil.
-//
-//guard:i6
 func Trace(policies []approval.Policy, subjects []Subject, read Attestations, active *v1alpha2.RevisionStatus) (r Result) {
 	active = cmp.Or(active, &v1alpha2.RevisionStatus{})
 	for _, s := range subjects {
@@ -159,8 +155,6 @@ func addEntries(m, more map[string]string) map[string]string {
 // traceSubject merges the new changes from all attestations of the subject, and adds these attestations to r.Used.
 // latestCommit is empty if a policy lacks an attestation, or if the attestations disagree about their latest change.
 // origin is empty if they disagree about the origin.
-//
-//guard:i6
 func (r *Result) traceSubject(
 	s Subject, policies []approval.Policy, read Attestations, activeCommits []string,
 ) (p v1alpha2.Provenance, latestCommit, origin string) {
@@ -221,8 +215,6 @@ func (r *Result) traceSubject(
 //
 // The image of a test can be newer than the image that serves, so there can be several active commits. For example, an
 // attestation lists 9f2c, 41d0, 77ab and c3e1, newest first. If 41d0 and 77ab are active, the result is 9f2c and 41d0.
-//
-//guard:i6
 func cutAtActiveCommit(changes []v1alpha2.Change, activeCommits []string) (newer []v1alpha2.Change, found bool) {
 	for i, change := range slices.Backward(changes) {
 		if slices.Contains(activeCommits, change.Commit) {
@@ -233,8 +225,6 @@ func cutAtActiveCommit(changes []v1alpha2.Change, activeCommits []string) (newer
 }
 
 // signedAttestations returns the attestations about the subject that a key of the policy has signed, or why there are none.
-//
-//guard:i6
 func (s Subject) signedAttestations(policy approval.Policy, read Attestations) (signed []Found, problem string) {
 	for _, found := range read.Found {
 		about, difference := s.Matches(found.Statement)
@@ -266,8 +256,6 @@ func (s Subject) signedAttestations(policy approval.Policy, read Attestations) (
 }
 
 // mergeChanges adds changes to a list. If the list already has a commit, that entry gets the authors, reviewers and tickets of both.
-//
-//guard:i6
 func mergeChanges(all, more []v1alpha2.Change) []v1alpha2.Change {
 	for _, c := range more {
 		if len(c.Authors) == 0 {

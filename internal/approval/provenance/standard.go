@@ -34,8 +34,6 @@ type Candidate struct {
 //
 // Package approval then counts the reviews of each change. A bot's update of an attested image needs no review, because
 // the changes of that image have theirs.
-//
-//guard:i6
 func Reviews(policies []approval.Policy, c Candidate, read Attestations) *v1alpha2.CodeReviews {
 	trusted := approval.TrustedForReviews(policies)
 	traced := Trace([]approval.Policy{trusted}, c.Subjects, read, c.Active)
@@ -54,8 +52,6 @@ func Reviews(policies []approval.Policy, c Candidate, read Attestations) *v1alph
 }
 
 // countReviews counts the reviews of a complete list of changes.
-//
-//guard:i6
 func (c Candidate) countReviews(policies []approval.Policy, traced Result, bots []string) *v1alpha2.CodeReviews {
 	changes, anyNewerThanRollback := c.changesToReview(approval.TrustedForReviews(policies), traced)
 	switch {
@@ -81,8 +77,6 @@ func (c Candidate) countReviews(policies []approval.Policy, traced Result, bots 
 
 // bots returns the accounts that any attestation calls a bot. The pipeline of the manifests may know that an account is
 // a bot, while the pipeline of an image takes it for a person.
-//
-//guard:i6
 func (r Result) bots() (bots []string) {
 	for _, found := range r.Used {
 		bots = append(bots, found.Statement.Predicate.Bots...)
@@ -91,8 +85,6 @@ func (r Result) bots() (bots []string) {
 }
 
 // withoutReviewsOfBots returns the changes without the reviewers that are bots.
-//
-//guard:i6
 func withoutReviewsOfBots(changes []v1alpha2.Change, bots []string) []v1alpha2.Change {
 	isBot := func(account string) bool {
 		return slices.ContainsFunc(bots, func(bot string) bool { return attestation.NamesAccount(bot, account) })
@@ -111,8 +103,6 @@ func withoutReviewsOfBots(changes []v1alpha2.Change, bots []string) []v1alpha2.C
 
 // changesToReview returns the new changes that need code reviews, the oldest of each subject first. It also reports
 // whether any of them is newer than the revision that was rolled back.
-//
-//guard:i6
 func (c Candidate) changesToReview(trusted approval.Policy, r Result) (changes []v1alpha2.Change, anyNewerThanRollback bool) {
 	isVendorImage := func(image string) bool { return !ImageSubject(image).Required(trusted.Attestations) }
 	for i, p := range r.Provenance {
@@ -136,8 +126,6 @@ func (c Candidate) changesToReview(trusted approval.Policy, r Result) (changes [
 }
 
 // describeGap says why the attestations do not list all changes since the active revision, or is empty.
-//
-//guard:i6
 func (c Candidate) describeGap(trusted approval.Policy, r Result, read Attestations) string {
 	for i, p := range r.Provenance {
 		s := c.Subjects[i]
@@ -159,8 +147,6 @@ func (c Candidate) describeGap(trusted approval.Policy, r Result, read Attestati
 }
 
 // describeSubjectGap says why the attestations of one subject do not list all its changes since the active revision, or is empty.
-//
-//guard:i6
 func (c Candidate) describeSubjectGap(s Subject, p v1alpha2.Provenance, origin string) string {
 	activeOrigins := s.entriesIn(c.Active.Origins)
 	activeCommits := s.entriesIn(c.Active.Commits)
@@ -192,8 +178,6 @@ func (c Candidate) describeSubjectGap(s Subject, p v1alpha2.Provenance, origin s
 }
 
 // attestsTag reports whether an attestation names a tag with the digest that it has in the pinned image.
-//
-//guard:i6
 func attestsTag(policy approval.Policy, tag, pinned string, read Attestations) bool {
 	policies := []approval.Policy{policy}
 	isAttested := len(PinAttestedTags(policies, []string{tag}, nil, read)) > 0
@@ -203,8 +187,6 @@ func attestsTag(policy approval.Policy, tag, pinned string, read Attestations) b
 // newerThanRollback returns how many of a subject's changes are newer than the revision that was rolled back.
 // If the list lacks the commit of that revision, the changes could belong to an earlier revision that failed too.
 // Then the result is -1, so that no change counts as newer.
-//
-//guard:i6
 func (c Candidate) newerThanRollback(s Subject, changes []v1alpha2.Change) int {
 	failed := distinctValues(s.entriesIn(cmp.Or(c.RolledBack, c.Active).Commits))
 	if slices.Equal(failed, distinctValues(s.entriesIn(c.Active.Commits))) {

@@ -30,8 +30,6 @@ const (
 
 // Contributors adds the authors of all changes to those of earlier decisions. If there are too many, it keeps
 // one more than the limit, and no approval counts.
-//
-//guard:i6
 func (r Result) Contributors(earlier []v1alpha2.Contributor) []v1alpha2.Contributor {
 	all := slices.Clip(earlier)
 	known := map[string]bool{}
@@ -57,8 +55,6 @@ func (r Result) Contributors(earlier []v1alpha2.Contributor) []v1alpha2.Contribu
 }
 
 // Brief returns the Provenance for the status, with the latest changes only.
-//
-//guard:i18
 func (r Result) Brief() (brief []v1alpha2.Provenance) {
 	room := maxChanges
 	for _, p := range r.Provenance {

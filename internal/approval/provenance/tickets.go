@@ -17,8 +17,6 @@ import (
 // Tickets returns the sorted tickets of the new commits, for a precondition. Each new commit needs a ticket, or the approved
 // ticket of one commit would let all others pass. If a policy has a ticketPattern, tickets that match no pattern do not count.
 // An issue such as #12 becomes 12. activeCommits are the commits of all subjects of the active revision.
-//
-//guard:i23
 func (r Result) Tickets(policies []approval.Policy, activeCommits []string) apirequest.Values {
 	if !approval.RequiresAttestations(policies) {
 		return apirequest.Values{Problem: "tickets come from attestations, but no policy has requirements.attestations"}

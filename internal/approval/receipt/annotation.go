@@ -30,8 +30,6 @@ func Format(user, summary, envelope string) string {
 }
 
 // Parse parses the output of Format.
-//
-//guard:i6
 func Parse(s string) (Annotation, error) {
 	fields := strings.Split(s, " ")
 	if len(fields) != 4 || fields[0] != version {
@@ -49,8 +47,6 @@ func Parse(s string) (Annotation, error) {
 
 // Owner returns the user in a receipt's annotation, even if the rest is damaged. The admission
 // policies read the same part. It does not prove who voted.
-//
-//guard:i6
 func Owner(s string) (user string, named bool) {
 	fields := strings.SplitN(s, " ", 3)
 	if len(fields) < 3 || fields[0] != version || !IsSafeUser(fields[1]) {
@@ -78,8 +74,6 @@ func FormatAuthors(names []string) (string, error) {
 }
 
 // ParseAuthors parses the output of FormatAuthors.
-//
-//guard:i6
 func ParseAuthors(s string) ([]string, error) {
 	var names []string
 	if err := jsonsize.Unmarshal([]byte(s), &names, jsonsize.SmallLimit); err != nil {
@@ -99,8 +93,6 @@ func ParseAuthors(s string) ([]string, error) {
 func FormatAuthorsReceipt(envelope string) string { return version + " " + envelope }
 
 // ParseAuthorsReceipt returns the envelope in the output of FormatAuthorsReceipt.
-//
-//guard:i6
 func ParseAuthorsReceipt(s string) (string, error) {
 	envelope, ok := strings.CutPrefix(s, version+" ")
 	if !ok || envelope == "" {

@@ -36,8 +36,6 @@ type ConfigAuthors struct {
 
 // Scope ties a receipt to the ReleaseIndex of a namespace, which exists only while the namespace has its label.
 // Without the label, no admission policy keeps people from writing receipts in the names of others.
-//
-//guard:i6
 func Scope(cluster, index string) string { return cluster + index }
 
 // maxChanges is how many changes an annotation has. Only those since the last promotion matter.
@@ -69,8 +67,6 @@ func (s *Signer) AddConfigAuthors(ctx context.Context, annotation, user string, 
 //
 // Anyone who can connect to the webhook can get a signed entry. So the admission policy
 // config-stays-as-approved lets people add only entries with their own name, and that user has to be an author.
-//
-//guard:i6
 func (v *Verifier) ConfigChanges(cluster string, kind v1alpha2.ConfigKind, object metav1.Object, hash string) []configcopy.Change {
 	return followEntries(kind, object, hash, func(envelope string) (c ConfigAuthors, err error) {
 		payload, err := openEnvelope(v.loadKeys().Trusted, ConfigPayloadType, envelope)
@@ -89,8 +85,6 @@ func (v *Verifier) ConfigChanges(cluster string, kind v1alpha2.ConfigKind, objec
 
 // ConfigChangesInBackup is like ConfigChanges, for an object from a backup. Its entries can be from another namespace or cluster,
 // so it verifies no signature. The result is only as reliable as the user who restores the object.
-//
-//guard:i6
 func ConfigChangesInBackup(kind v1alpha2.ConfigKind, object metav1.Object, hash string) []configcopy.Change {
 	return followEntries(kind, object, hash, func(envelope string) (ConfigAuthors, error) {
 		var c ConfigAuthors
@@ -102,8 +96,6 @@ func ConfigChangesInBackup(kind v1alpha2.ConfigKind, object metav1.Object, hash 
 }
 
 // followEntries follows the entries in the annotation of an object from its current data to the past, for as long as each entry is valid.
-//
-//guard:i6
 func followEntries(
 	kind v1alpha2.ConfigKind, object metav1.Object, hash string, open func(envelope string) (ConfigAuthors, error),
 ) []configcopy.Change {
@@ -127,8 +119,6 @@ func followEntries(
 }
 
 // openConfigEntry returns the content of an entry with the form: v1 <user> <envelope>
-//
-//guard:i6
 func openConfigEntry(entry string, open func(envelope string) (ConfigAuthors, error)) (c ConfigAuthors, err error) {
 	words := strings.Split(entry, " ")
 	if len(words) != 3 || words[0] != version {
@@ -145,7 +135,6 @@ func openConfigEntry(entry string, open func(envelope string) (ConfigAuthors, er
 	return c, c.checkFields()
 }
 
-//guard:i6
 func (c ConfigAuthors) checkFields() error {
 	fields := map[string]string{"cluster": c.Cluster, "kind": string(c.Kind), "name": c.Name, "hash": c.Hash}
 	if c.Kind != PolicyKind {

@@ -34,8 +34,6 @@ func (d Deletions) canonicalForm() Deletions { return d }
 
 // With adds a request, and replaces the entry of an earlier object with the same name. If it cannot name the request's users, it removes
 // the entry, because earlier users must not stand in for them.
-//
-//guard:i6
 func (d Deletions) With(request Deletion) Deletions {
 	isNamed := len(request.Users) > 0 && !slices.ContainsFunc(request.Users, func(user string) bool { return !IsSafeUser(user) })
 	request.Users = sortedUnique(slices.Concat(request.Users, d.UsersByUID()[request.UID]))
@@ -61,8 +59,6 @@ func (s *Signer) SignDeletions(ctx context.Context, d Deletions) (string, error)
 }
 
 // DeletionsOf returns the signed deletions of a Release. Without a valid receipt, the result has no sources.
-//
-//guard:i6
 func DeletionsOf(rel *v1alpha2.Release, cluster string, v *Verifier) Deletions {
 	none := Deletions{Cluster: cluster, ReleaseUID: string(rel.UID)}
 	envelope, exists := rel.Annotations[v1alpha2.DeletionsReceiptAnnotation]

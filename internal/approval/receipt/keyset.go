@@ -52,8 +52,6 @@ type KeySet struct {
 func (s KeySet) Current() Key { return s.Keys[0] }
 
 // At returns the keys that verify receipts at this time.
-//
-//guard:i6
 func (s KeySet) At(now time.Time) Keys {
 	var keys Keys
 	for i, k := range s.Keys {
@@ -97,8 +95,6 @@ func (v *Verifier) Trusted() (keys []Key) {
 
 // Rotated returns the set after a rotation. Earlier keys stay trusted until the given time, or
 // until their own limit if that is earlier.
-//
-//guard:i6
 func (s KeySet) Rotated(newKey Key, until time.Time) KeySet {
 	next := KeySet{Keys: []Key{newKey}}
 	for _, k := range s.Keys {
@@ -112,8 +108,6 @@ func (s KeySet) Rotated(newKey Key, until time.Time) KeySet {
 }
 
 // ParseKeySet reads the output of Format and rejects all other formats.
-//
-//guard:i6
 func ParseKeySet(text string) (KeySet, error) {
 	var s KeySet
 	decoder := json.NewDecoder(bytes.NewReader([]byte(text)))
@@ -127,7 +121,6 @@ func ParseKeySet(text string) (KeySet, error) {
 	return s, s.checkKeys()
 }
 
-//guard:i6
 func (s KeySet) checkKeys() error {
 	if len(s.Keys) == 0 || len(s.Keys) > MaxKeys {
 		return fmt.Errorf("there are %d keys, but there must be 1 to %d", len(s.Keys), MaxKeys)

@@ -35,8 +35,6 @@ func (c CheckedStatement) Problem() string {
 }
 
 // Read returns the statements of one kind on a Release, sorted by slot, and at most kind.MaxSlots.
-//
-//guard:i6
 func Read(rel *v1alpha2.Release, kind Kind, cluster string, v *Verifier) (all []CheckedStatement) {
 	slots := Slots(rel.Annotations, kind.Prefix)
 	for _, slot := range slots[:min(len(slots), kind.MaxSlots)] {
@@ -84,8 +82,6 @@ func (k Kind) SlotOf(rel *v1alpha2.Release, user string) (slot string, owns bool
 //
 // For example, alice approves sha256:1b2c in her slot. If a user then changes her annotation to sha256:9f00, the
 // signature is still valid, but the error is "the signature is for another digest".
-//
-//guard:i6
 func verifyStatement(rel *v1alpha2.Release, kind Kind, cluster string, claimed Statement, v *Verifier) (Statement, error) {
 	text, ok := rel.Annotations[kind.ReceiptPrefix+claimed.Slot]
 	if !ok {
@@ -223,8 +219,6 @@ func KnownAuthors(rel *v1alpha2.Release, revision, cluster string, v *Verifier) 
 }
 
 // verifyAuthors compares the annotation that lists the authors with its receipt, and returns the signed content.
-//
-//guard:i6
 func verifyAuthors(rel *v1alpha2.Release, revision, cluster string, v *Verifier) (signed Authors, err error) {
 	text, ok := rel.Annotations[v1alpha2.AuthorsAnnotation]
 	if !ok {

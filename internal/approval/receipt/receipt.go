@@ -69,7 +69,6 @@ func (a Authors) canonicalForm() Authors {
 	return a
 }
 
-//guard:i6
 func (a Authors) checkFields() error {
 	required := map[string]string{
 		"cluster":   a.Cluster,
@@ -91,8 +90,6 @@ func (a Authors) checkFields() error {
 }
 
 // requireFields returns an error for the first empty field, in the order of the names.
-//
-//guard:i6
 func requireFields(fields map[string]string) error {
 	for _, name := range slices.Sorted(maps.Keys(fields)) {
 		if fields[name] == "" {

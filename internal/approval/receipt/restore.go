@@ -26,8 +26,6 @@ var Restore = Kind{
 }
 
 // Confirmation returns the confirmation of a restore. It is the zero value without a valid receipt.
-//
-//guard:i1
 func Confirmation(rel *v1alpha2.Release, cluster string, v *Verifier) Statement {
 	claimed := Statement{Slot: RestoreSlot, Digest: rel.Annotations[v1alpha2.RestoreAnnotation]}
 	signed, err := verifyStatement(rel, Restore, cluster, claimed, v)
@@ -39,8 +37,6 @@ func Confirmation(rel *v1alpha2.Release, cluster string, v *Verifier) Statement 
 
 // AuthorsInBackup returns the authors that the webhook of another cluster signed for this spec, or nil. This cluster
 // has no key to verify that signature, so the result is only as reliable as the user who restores the Release.
-//
-//guard:i6
 func AuthorsInBackup(rel *v1alpha2.Release, specHash string) []string {
 	text, _ := ParseAuthorsReceipt(rel.Annotations[v1alpha2.AuthorsReceiptAnnotation])
 	var unverified Authors

@@ -102,7 +102,6 @@ func (s *Signer) signPayload(ctx context.Context, payloadType string, statement 
 	return encodeEnvelope(envelope)
 }
 
-//guard:i6
 func encodeEnvelope(envelope *dsse.Envelope) (string, error) {
 	raw, err := json.Marshal(envelope)
 	if err != nil {
@@ -144,7 +143,6 @@ func (k verifyingKey) Verify(_ context.Context, data, sig []byte) error {
 	if _, known := verifiedSignatures.Get(entry); known {
 		return nil
 	}
-	//guard:i6
 	if len(k) != ed25519.PublicKeySize || !ed25519.Verify(ed25519.PublicKey(k), data, sig) {
 		return errors.New("wrong signature")
 	}

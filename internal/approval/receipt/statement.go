@@ -141,8 +141,6 @@ var (
 )
 
 // Summary returns the part of a statement that its receipt repeats for the admission policies.
-//
-//guard:i6
 func (s Statement) Summary() string {
 	switch s.Decision {
 	case Withdrawn:
@@ -160,8 +158,6 @@ func (s Statement) Verdict() v1alpha2.ReviewVerdict {
 
 // BreakGlassID returns the ID of the use of break-glass that has this receipt. The webhook signs each request with a nonce, so
 // two requests never share an ID. A request keeps its ID from its first pre-promotion Job to its switch, and after a crash.
-//
-//guard:i6
 func BreakGlassID(receipt string) string {
 	sum := sha256.Sum256([]byte(receipt))
 	return hex.EncodeToString(sum[:8])
@@ -175,7 +171,6 @@ func (s Statement) canonicalForm() Statement {
 	return s
 }
 
-//guard:i6
 func (k Kind) checkFields(s Statement) error {
 	switch {
 	case !IsSafeUser(s.User):

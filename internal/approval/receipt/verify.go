@@ -43,8 +43,6 @@ func NewVerifier(keys ...ed25519.PublicKey) *Verifier {
 func (v *Verifier) Use(keys Keys) { v.keys.Store(&keys) }
 
 // Verify verifies the envelope of a statement and returns its content.
-//
-//guard:i6
 func (v *Verifier) Verify(kind Kind, envelope string) (Statement, error) {
 	keys := v.loadKeys()
 	s, err := openCanonical[Statement](keys.Trusted, kind.PayloadType, envelope)
@@ -93,8 +91,6 @@ type canonicalPayload[T any] interface{ canonicalForm() T }
 
 // openCanonical verifies and decodes an envelope. It rejects a payload that the signer would encode in
 // another way, for example because of duplicate fields or another time zone.
-//
-//guard:i6
 func openCanonical[T canonicalPayload[T]](keys []ed25519.PublicKey, payloadType, envelope string) (content T, err error) {
 	payload, err := openEnvelope(keys, payloadType, envelope)
 	if err != nil {
@@ -111,8 +107,6 @@ func openCanonical[T canonicalPayload[T]](keys []ed25519.PublicKey, payloadType,
 }
 
 // openEnvelope verifies the type and the signature of an envelope and returns its payload.
-//
-//guard:i6
 func openEnvelope(keys []ed25519.PublicKey, payloadType, envelope string) ([]byte, error) {
 	if len(envelope) > maxEnvelopeBytes {
 		return nil, fmt.Errorf("the envelope is longer than %d bytes", maxEnvelopeBytes)
@@ -151,8 +145,6 @@ func openEnvelope(keys []ed25519.PublicKey, payloadType, envelope string) ([]byt
 }
 
 // decodeStrictly rejects unknown fields and extra data.
-//
-//guard:i6
 func decodeStrictly(raw []byte, into any) error {
 	decoder := json.NewDecoder(bytes.NewReader(raw))
 	decoder.DisallowUnknownFields()

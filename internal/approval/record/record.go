@@ -77,8 +77,6 @@ type Record struct {
 }
 
 // AttributeTo says who caused the event. An empty name, or no name at all, stands for an unobserved write.
-//
-//guard:i22
 func (r *Record) AttributeTo(people identity.Rule, users ...string) {
 	r.UnknownPerson = len(users) == 0
 	for _, user := range users {

@@ -126,8 +126,6 @@ func shortenDiff(d *view.Diff) {
 }
 
 // shortenChanges stops as soon as the changed lines cannot fit on a page, because they need more memory than their text.
-//
-//guard:i18
 func shortenChanges(parts []view.Part) (mayFit bool) {
 	size := 0
 	for _, part := range parts {

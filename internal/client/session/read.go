@@ -151,8 +151,6 @@ const detailsTimeout = 3 * time.Second
 var detailLimits = paging.Limits{PageSize: 100, MaxPages: 10}
 
 // ReadPods reads the Pods of a Release. If that fails, the status is still useful, and many approvers may not list Pods.
-//
-//guard:i18
 func (s *Session) ReadPods(ctx context.Context, w *view.World) {
 	ctx, cancel := context.WithTimeout(ctx, detailsTimeout)
 	defer cancel()
@@ -273,8 +271,6 @@ func (s *Session) ReadDiff(ctx context.Context, w *view.World) error {
 }
 
 // ReadChanges reads the stored revisions of two digests, and the ConfigMaps in which they differ.
-//
-//guard:i1
 func (s *Session) ReadChanges(ctx context.Context, w *view.World, from, to string) error {
 	for _, digest := range []string{to, from} {
 		if _, err := s.readRevision(ctx, w, digest); err != nil {
@@ -302,8 +298,6 @@ func (s *Session) ReadChanges(ctx context.Context, w *view.World, from, to strin
 }
 
 // readRevision reads the stored revision of a digest, unless the World has it. It reports whether its object exists.
-//
-//guard:i1
 func (s *Session) readRevision(ctx context.Context, w *view.World, digest string) (bool, error) {
 	if digest == "" || w.Revisions[digest] != nil || w.TooLarge {
 		return true, nil
@@ -319,8 +313,6 @@ func (s *Session) readRevision(ctx context.Context, w *view.World, digest string
 
 // fitsSizeLimit reports whether the revisions and ConfigMaps stay within ConfigBytes with one more of them.
 // If they do not, it sets TooLarge in the World, and nothing fits from then on.
-//
-//guard:i18
 func (s *Session) fitsSizeLimit(w *view.World, more any) bool {
 	if !w.TooLarge && s.ConfigBytes > 0 {
 		size := memsize.Of(w.Revisions) + memsize.Of(w.ConfigMaps) + memsize.Of(more)

@@ -34,8 +34,6 @@ func changesOf(all []jsondiff.Difference) (changes []Change) {
 }
 
 // Shorten reduces the change of a text with several lines to its changed lines, and marks the changed words of any text.
-//
-//guard:i1
 func (c Change) Shorten() Change {
 	if c.Before == "" || c.After == "" { // all lines have changed
 		return c
@@ -52,8 +50,6 @@ func (c Change) compareLines(context int) []textdiff.Hunk {
 }
 
 // printChange prints a change in one line, or a text with several lines as git diff does. The wide style has all lines of the text.
-//
-//guard:i1
 func (p *page) printChange(c Change) {
 	sign := "~"
 	level := doubtful
@@ -93,8 +89,6 @@ var levelOfLine = map[textdiff.Kind]Level{textdiff.Removed: bad, textdiff.Added:
 const markEscape = "\x1b[7m"
 
 // printDiffLine begins each line with its number, so that no text of an author can look like a line of the plugin.
-//
-//guard:i1
 func (p *page) printDiffLine(line textdiff.Line) {
 	level := levelOfLine[line.Kind]
 	margin := fmt.Sprintf("  %6d %s |", line.Number, line.Kind)

@@ -58,8 +58,6 @@ type Part struct {
 func (p Part) isEmpty() bool { return len(p.Changes)+len(p.Commits)+len(p.Says) == 0 }
 
 // DiffOf compares the candidate with the active revision. It needs the Revisions and the ConfigMaps of the World.
-//
-//guard:i1
 func DiffOf(w *World) Diff {
 	candidate := w.status().Candidate
 	if candidate == nil {
@@ -120,8 +118,6 @@ func withoutEmptyParts(parts []Part) []Part {
 }
 
 // candidateWarnings returns the part that comes first in a diff. The Release must have a candidate.
-//
-//guard:i1
 func (w *World) candidateWarnings() Part {
 	candidate := w.status().Candidate
 	var warnings []string
@@ -136,8 +132,6 @@ func (w *World) candidateWarnings() Part {
 }
 
 // candidateNotes returns the parts that follow the changes in a diff. The Release must have a candidate.
-//
-//guard:i1
 func (w *World) candidateNotes() (parts []Part) {
 	candidate := w.status().Candidate
 	if content := w.Revision(candidate.Digest); content != nil {
@@ -150,8 +144,6 @@ func (w *World) candidateNotes() (parts []Part) {
 }
 
 // Compare returns the changes from one digest to another. from can be empty. unseen says which content it cannot show.
-//
-//guard:i1
 func (w *World) Compare(from, to string) (parts []Part, unseen string) {
 	before := w.Revision(from)
 	after := w.Revision(to)

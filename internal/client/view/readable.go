@@ -16,8 +16,6 @@ import (
 
 // Readable returns the diff as people wrote the content: Pod templates as YAML, and without Kubernetes' defaults or any hashes.
 // It hides no difference, except that it shows the change of a Secret or of an image without its hash.
-//
-//guard:i1
 func (d Diff) Readable() Diff {
 	var parts []Part
 	for _, part := range d.Parts {
@@ -36,8 +34,6 @@ func (d Diff) Readable() Diff {
 }
 
 // Complete returns the diff with each changed field, followed by everything that the digest covers.
-//
-//guard:i1
 func (d Diff) Complete() Diff {
 	if d.content != nil {
 		content := Change{After: jsondiff.ValueOf(toYAML(jsondiff.Tree(d.content)))}
@@ -46,7 +42,6 @@ func (d Diff) Complete() Diff {
 	return d
 }
 
-//guard:i1
 func readableChanges(section revision.Section) (changes []Change) {
 	switch section.Kind {
 	case revision.SectionRollbackTarget, revision.SectionIdentity:
@@ -69,8 +64,6 @@ func readableChanges(section revision.Section) (changes []Change) {
 }
 
 // readableKeys names the keys of a ConfigMap or Secret as people wrote them.
-//
-//guard:i1
 func readableKeys(section revision.Section) (changes []Change) {
 	for _, c := range section.Changes {
 		change := Change{Path: c.Path, Before: c.Before, After: c.After}
@@ -113,7 +106,6 @@ func toYAML(tree any) any {
 // An object begins with its name and its image, as in the manifests that people write. The other keys follow in alphabetical order.
 var rankOfKey = map[string]int{"name": -2, "image": -1}
 
-//guard:i1
 func yamlNodeOf(tree any) *yaml.Node {
 	switch tree := tree.(type) {
 	case map[string]any:

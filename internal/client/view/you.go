@@ -186,8 +186,6 @@ func (w *World) BreakGlassNeedsTwoPeople(user string) bool {
 
 // describeEffect says what would follow an approval of the user. The verdict already counts that approval. Everything else comes
 // from the blockers that the operator has listed.
-//
-//guard:i24
 func (w *World) describeEffect(verdict approval.Verdict) string {
 	if !verdict.QuorumMet {
 		return "After yours, the release needs " + wording.Plural(verdict.Total-verdict.Filled, "more approval")

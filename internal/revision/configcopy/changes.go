@@ -41,8 +41,6 @@ func (c Change) sentBy() string {
 // WithBackup gives a restored object its earlier authors. A backup tool recreates each object, and so becomes its only author.
 // The changes in the backup replace that first change if the tool is one of the trusted restorers. Any other client could have invented
 // them.
-//
-//guard:i6
 func WithBackup(changes []Change, restorers []string) []Change {
 	if len(changes) == 0 || len(changes[0].Backup) == 0 || !slices.Contains(restorers, changes[0].sentBy()) {
 		return changes
@@ -51,8 +49,6 @@ func WithBackup(changes []Change, restorers []string) []Change {
 }
 
 // ChangedKeys returns the fields Keys and OtherKeys of a Change. oldSecret is nil for a new Secret.
-//
-//guard:i1
 func (h Hasher) ChangedKeys(oldSecret, newSecret *corev1.Secret) (keys []string, otherKeys bool) {
 	before := Values{}
 	if oldSecret != nil {
@@ -73,8 +69,6 @@ func (h Hasher) ChangedKeys(oldSecret, newSecret *corev1.Secret) (keys []string,
 // For example, ann changed the data to the hash A, then bob to B, and then eve to C. The authors since A are bob and eve.
 // If no change has the hash, the webhook has missed a change, and older data may have been restored since.
 // Then all three users count, and known is false.
-//
-//guard:i6
 func AuthorsSince(changes []Change, hash string) (authors []string, known bool) {
 	lastWithHash := len(changes) - 1
 	for lastWithHash >= 0 && (hash == "" || changes[lastWithHash].Hash != hash) {

@@ -64,8 +64,6 @@ func (ErrNoKey) Error() string {
 
 // Secret returns the keyed hash of the data of a Secret. In another namespace, the same data has another
 // hash, so that a tenant cannot use its own Secrets to guess those of other tenants.
-//
-//guard:i8
 func (h Hasher) Secret(s *corev1.Secret) (string, error) {
 	if len(h.key) < KeySize {
 		return "", ErrNoKey{}
@@ -94,16 +92,12 @@ func (h Hasher) Of(object any) (string, error) {
 
 // ForReceipt returns what a signed receipt contains instead of a hash. Any client that can connect to the webhook can obtain a
 // signature for any data. Without the key, they cannot compare it with the hash in the status of a Release.
-//
-//guard:i8
 func (h Hasher) ForReceipt(dataHash string) string {
 	return hex.EncodeToString(h.keyedHash(kindReceipt, dataHash))
 }
 
 // writeText writes the length before the text, so that two different sequences never give the same
 // bytes.
-//
-//guard:i8
 func writeText(sum hash.Hash, s string) {
 	writeNumber(sum, len(s))
 	_, _ = sum.Write([]byte(s)) // a hash never returns an error

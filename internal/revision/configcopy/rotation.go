@@ -43,8 +43,6 @@ func Managed(s *corev1.Secret) bool {
 
 // findValidCopy returns the copy of a Secret. valid is true if the copy exists and has the approved data. A rotating
 // copy only has to have started with that data.
-//
-//guard:i1
 func (s Secrets) findValidCopy(c v1alpha2.ConfigSnapshot) (copied Secret, valid bool) {
 	copied, exists := s.Copies[c.Copy]
 	if c.Rotates {
@@ -55,8 +53,6 @@ func (s Secrets) findValidCopy(c v1alpha2.ConfigSnapshot) (copied Secret, valid 
 
 // Difference compares a snapshot with its original. known is false if the snapshot is not valid, or if the keys of either Secret are
 // unknown.
-//
-//guard:i1
 func (s Secrets) Difference(c v1alpha2.ConfigSnapshot) (d Difference, known bool) {
 	copied, valid := s.findValidCopy(c)
 	original := s.Originals[c.Name]
@@ -87,8 +83,6 @@ func (s Secrets) Synced(c v1alpha2.ConfigSnapshot) string {
 }
 
 // followsOriginal reports whether a rotating copy has the data of its original, or gets it by rotations alone.
-//
-//guard:i1
 func (s Secrets) followsOriginal(c v1alpha2.ConfigSnapshot) bool {
 	if _, valid := s.findValidCopy(c); !valid { // the operator is about to create it
 		return s.Originals[c.Name].Hash == c.Hash
@@ -145,8 +139,6 @@ func (s Secrets) shouldRotate(original Secret) bool {
 }
 
 // MarkRotations marks the changes in which trusted automation only changed values.
-//
-//guard:i6
 func (s Secrets) MarkRotations(changes []Change) []Change {
 	changes = slices.Clone(changes)
 	for i, c := range changes {

@@ -38,8 +38,6 @@ func Sources(template corev1.PodTemplateSpec) []Source {
 }
 
 // sourcesOfSpec returns the objects that the Pod templates of a spec use.
-//
-//guard:i1
 func sourcesOfSpec(spec resolved.Spec) []Source {
 	all := sourceSet{}
 	for template := range spec.PodTemplates() {
@@ -50,8 +48,6 @@ func sourcesOfSpec(spec resolved.Spec) []Source {
 
 // isTurnedOff reports whether a workload is an in-place Deployment with zero replicas, or a suspended CronJob. Charts
 // often render such a workload, and leave out its Secret.
-//
-//guard:i1
 func isTurnedOff(workload *resolved.Workload) bool {
 	if workload == nil || workload.Source == "" {
 		return false
@@ -159,8 +155,6 @@ func Resolve(owner Owner, sources []Source, found map[v1alpha2.ConfigRef]Found) 
 }
 
 // findProblem says why the operator cannot copy a source, and what to do. It is empty if nothing is wrong.
-//
-//guard:i8
 func (s Source) findProblem(namespace string, original Found) string {
 	kind := strings.ToLower(string(s.Kind))
 	// A starting Pod can create a Secret through the Secrets Store CSI driver.

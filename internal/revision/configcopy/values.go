@@ -33,8 +33,6 @@ const (
 )
 
 // Values returns the Values of a Secret, or nil if it has too many keys. changes tells who last wrote each key.
-//
-//guard:i1
 func (h Hasher) Values(s *corev1.Secret, changes []Change) Values {
 	size := 0
 	for key := range s.Data {
@@ -95,8 +93,6 @@ func (d Difference) NeedsApproval() bool { return len(d.Changed)+len(d.Added)+le
 //
 // For example, a user changes the key password, and then a trusted controller changes the key token. Although the controller
 // was the last to write the Secret, only token is Rotated. password is Changed, and needs an approval.
-//
-//guard:i1
 func Compare(copied, original Values, rotators []string) (d Difference) {
 	for _, key := range slices.Sorted(maps.Keys(original)) {
 		value := original[key]
@@ -145,8 +141,6 @@ func (h Hasher) Sign(copied *corev1.Secret, seal Seal) (string, error) {
 // SealOf reads the Seal in the annotation of a snapshot. The signature is valid only if the operator wrote exactly this data
 // with this key. Otherwise, both fields of the result are the hash of the current data. So a snapshot from a backup still
 // rotates, and a modified snapshot matches no revision.
-//
-//guard:i1
 func (h Hasher) SealOf(copied *corev1.Secret) Seal {
 	text := copied.Annotations[v1alpha2.RotationAnnotation]
 	words := strings.SplitN(text, " ", 3)

@@ -52,8 +52,6 @@ func SpecHash(spec v1alpha2.ReleaseSpec) (string, error) {
 
 // OfCandidate returns the digest that is open for approval or rejection, or an empty string. It compares the hash
 // of the spec and not its generation, because autoscalers increase that, too.
-//
-//guard:i6
 func OfCandidate(rel *v1alpha2.Release) string {
 	c := rel.Status.Candidate
 	if c == nil {
@@ -111,8 +109,6 @@ var routingLabels = []string{
 // ApprovedTemplate returns the fields of a template that approvals cover, which are the same for both colors. It
 // removes the labels and annotations of the operator. An annotation that should be a number or a hash stays if it has
 // any other value, because an author could use that value to pass unapproved data to a Pod.
-//
-//guard:i1
 func ApprovedTemplate(template corev1.PodTemplateSpec) corev1.PodTemplateSpec {
 	template = placement.WithoutSeparation(template)
 	template.Labels = maps.Clone(template.Labels)

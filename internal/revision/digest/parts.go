@@ -32,8 +32,6 @@ func PortsHash(ports []corev1.ServicePort) string {
 }
 
 // WorkloadHash returns a hash of a workload as written, with 32 lower-case hex digits.
-//
-//guard:i1
 func WorkloadHash(content v1alpha2.Workload) (string, error) {
 	sum, err := hashContent(struct {
 		Kind string            `json:"kind"`

@@ -12,8 +12,6 @@ import (
 
 // SourceHash identifies the content of a Deployment or CronJob (resolved.ContentOf) in the signatures of its authors. It
 // begins with the hash of the Pod template alone, because that is all that a ReplicaSet can be compared with.
-//
-//guard:i6
 func SourceHash(content v1alpha2.Workload) (string, error) {
 	template, err := TemplateHash(*content.Pod())
 	if err != nil {

@@ -24,8 +24,6 @@ import (
 
 // Unpinned returns a message for each image without a digest, including the images of in-place workloads, pre-promotion Jobs
 // and checks. The tag of such an image could be moved to other code after the approval.
-//
-//guard:i1
 func Unpinned(spec resolved.Spec) (problems []string) {
 	for template := range spec.PodTemplates() {
 		problems = append(problems, unpinnedImages(template.Path, template.Spec)...)
@@ -34,13 +32,10 @@ func Unpinned(spec resolved.Spec) (problems []string) {
 }
 
 // MovingTags returns the images of a spec that still have no digest after UsePinned, sorted.
-//
-//guard:i21
 func MovingTags(spec resolved.Spec, pinned []string) []string {
 	return slices.DeleteFunc(All(spec, pinned), func(image string) bool { return Parse(image).HasDigest })
 }
 
-//guard:i6
 func unpinnedImages(at string, pod corev1.PodSpec) (problems []string) {
 	requireDigest := func(field, name, image string) {
 		if Parse(image).Digest == "" {
@@ -74,8 +69,6 @@ func TaggedContainers(pod corev1.PodSpec) []corev1.Container {
 
 // TaggedVolumes returns the image volumes without a digest. The operator cannot add one, because
 // Pods do not report the digests of volumes.
-//
-//guard:i1
 func TaggedVolumes(pod corev1.PodSpec) (tagged []corev1.Volume) {
 	for _, v := range pod.Volumes {
 		if v.Image != nil && Parse(v.Image.Reference).Digest == "" {
@@ -153,8 +146,6 @@ func UnresolvedTags(spec resolved.Spec, pinned []string) []string {
 
 // LostDigest compares the spec of a Pod before and after admission. It names the first container whose image has a digest in
 // sent, but not the same digest in stored, or is empty. The registry and the tag may differ, for example because of a mirror.
-//
-//guard:i1
 func LostDigest(sent, stored corev1.PodSpec) string {
 	storedContainers := slices.Concat(stored.InitContainers, stored.Containers)
 	for _, c := range slices.Concat(sent.InitContainers, sent.Containers) {
@@ -198,7 +189,6 @@ var parsedImages = lru.New(1024)
 
 const maxCachedLength = 512
 
-//guard:i6
 func parse(image string) (parsed Image) {
 	ref, err := reference.Parse(image)
 	named, hasName := ref.(reference.Named)
@@ -231,8 +221,6 @@ func Contains(images []string, image string) bool {
 
 // All returns all images of a spec, sorted: those of the template, the workloads, the pre-promotion Jobs and the
 // checks. pinned are the tags that the operator has resolved.
-//
-//guard:i6
 func All(spec resolved.Spec, pinned []string) (images []string) {
 	for template := range spec.PodTemplates() {
 		if len(pinned) > 0 {

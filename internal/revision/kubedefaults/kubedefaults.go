@@ -130,8 +130,6 @@ func removeNested(v reflect.Value) {
 }
 
 // removeFixedDefaults unsets the fields of a struct that have their value from the table.
-//
-//guard:i6
 func removeFixedDefaults(object reflect.Value) {
 	for _, row := range table {
 		if reflect.TypeOf(row.defaults) != object.Type() {
@@ -148,8 +146,6 @@ func removeFixedDefaults(object reflect.Value) {
 }
 
 // removeOtherDefaults handles what the table cannot say, such as a default that depends on another field.
-//
-//guard:i6
 func removeOtherDefaults(object any) {
 	switch o := object.(type) {
 	case *batchv1.CronJobSpec:

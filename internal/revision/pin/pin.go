@@ -38,8 +38,6 @@ type Pod struct {
 
 // Pods returns the Pods that together pull each tag of a spec once. A Pod pulls with the Secrets and on the nodes of the first
 // template that has its tags. Its containers have the names and the resources that they have in that template.
-//
-//guard:i21
 func Pods(spec resolved.Spec) (pods []Pod) {
 	var seen []string
 	for template := range spec.PodTemplates() {
@@ -58,8 +56,6 @@ func Pods(spec resolved.Spec) (pods []Pod) {
 }
 
 // withoutProgram keeps only what a container needs to be admitted, and to get its image.
-//
-//guard:i21
 func withoutProgram(c corev1.Container, os *corev1.PodOS) corev1.Container {
 	return corev1.Container{
 		Name:                     c.Name,
@@ -75,8 +71,6 @@ func withoutProgram(c corev1.Container, os *corev1.PodOS) corev1.Container {
 
 // withoutPrivileges keeps only the user of a container. The policies of the cluster can require that user, and runAsNonRoot without a
 // user would keep the kubelet from reporting an image that runs as root.
-//
-//guard:i21
 func withoutPrivileges(asked *corev1.SecurityContext, os *corev1.PodOS) *corev1.SecurityContext {
 	asked = cmp.Or(asked, &corev1.SecurityContext{})
 	if os != nil && os.Name == corev1.Windows { // Kubernetes rejects Linux-only fields there
@@ -105,8 +99,6 @@ func basic(all corev1.ResourceList) corev1.ResourceList {
 }
 
 // podLike takes the user and the nodes from the template, because the policies of the cluster have to accept those anyway.
-//
-//guard:i21
 func podLike(template *corev1.PodSpec, containers []corev1.Container) corev1.PodSpec {
 	pod := corev1.PodSpec{
 		Containers:                    containers,
@@ -161,8 +153,6 @@ func withCPULimit(pod corev1.PodSpec, limit string) corev1.PodSpec {
 }
 
 // WithoutInjections returns a Pod without the containers, volumes and variables that admission controllers have added.
-//
-//guard:i21
 func WithoutInjections(pod corev1.PodSpec) corev1.PodSpec {
 	var own []corev1.Container
 	for _, c := range pod.Containers {

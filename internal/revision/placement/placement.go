@@ -28,8 +28,6 @@ import (
 
 // Separate changes the template of Deployment own, so that its rules ignore the Pods of Deployment other.
 // With hostNetwork, the two never share a node, because an unapproved Pod would have the address of an active one.
-//
-//guard:i1
 func Separate(t *corev1.PodTemplateSpec, own, other string) {
 	// An author can write rules that look like the rules that Separate adds. Approvers see only the result of
 	// WithoutSeparation, which lacks such rules, so the Pods must not have them either. That function needs the label.

@@ -44,8 +44,6 @@ func Ambiguous(spec resolved.Spec) (problems []string) {
 
 // Workload returns the workload whose Pod template runs a command. It is nil for other pre-promotion Jobs, and if the spec lacks the
 // workload.
-//
-//guard:i20
 func Workload(spec resolved.Spec, job *v1alpha2.PrePromotionJob) *resolved.Workload {
 	if !job.IsCommand() {
 		return nil
@@ -54,8 +52,6 @@ func Workload(spec resolved.Spec, job *v1alpha2.PrePromotionJob) *resolved.Workl
 }
 
 // Container returns the index of the container that runs a command, or -1 if the template lacks it.
-//
-//guard:i20
 func Container(template *corev1.PodTemplateSpec, job *v1alpha2.PrePromotionJob) int {
 	name := cmp.Or(job.Container, template.Annotations[defaultContainer])
 	i := slices.IndexFunc(template.Spec.Containers, func(c corev1.Container) bool { return c.Name == name })
@@ -72,8 +68,6 @@ const neverReady = "countersign.dev/never-ready"
 // Of returns the Job for an item of spec.prePromotionJobs, with its workload's Pod template if the item is a command. job is nil
 // if the caller has not read that workload. The caller prepends the item's path to a problem, such as `.workload is "mail";
 // …`.
-//
-//guard:i20
 func Of(spec resolved.Spec, item *v1alpha2.PrePromotionJob) (job *v1alpha2.JobCheck, problem string) {
 	job = item.Job.Fields().DeepCopy()
 	if !item.IsCommand() {
@@ -102,8 +96,6 @@ func Of(spec resolved.Spec, item *v1alpha2.PrePromotionJob) (job *v1alpha2.JobCh
 //
 // For example, a Pod has the containers app and db-proxy, and the Job runs in app. Afterwards, app is the only container,
 // and has no ports and no probes. db-proxy is a sidecar, which Kubernetes stops when the command has ended.
-//
-//guard:i20
 func convertToJobPod(pod *corev1.PodSpec, index int, job *v1alpha2.PrePromotionJob) {
 	container := pod.Containers[index]
 	container.Args = job.Args
@@ -131,7 +123,6 @@ func convertToJobPod(pod *corev1.PodSpec, index int, job *v1alpha2.PrePromotionJ
 	}
 }
 
-//guard:i20
 func removePortsAndProbes(container *corev1.Container) {
 	container.Ports = nil
 	container.StartupProbe = nil

@@ -17,8 +17,6 @@ func (s Spec) IsAbsent(workload string) bool {
 
 // withoutTasksOfAbsent returns the written spec without the checks and commands that need an absent workload. Those that name no
 // workload belong to the first one.
-//
-//guard:i8
 func (s Spec) withoutTasksOfAbsent(first string) v1alpha2.ReleaseSpec {
 	written := s.Written
 	written.PrePromotionJobs = slices.DeleteFunc(slices.Clone(written.PrePromotionJobs), func(job v1alpha2.PrePromotionJob) bool {
@@ -37,8 +35,6 @@ func (s Spec) withoutTasksOfAbsent(first string) v1alpha2.ReleaseSpec {
 // WithoutServicesOfAbsent returns the Spec without the Services of its absent workloads. A chart usually removes such a Service with
 // its Deployment, so nothing says which workload it selected. While a Deployment is absent, a Service therefore stays only if
 // hasWorkload finds a present one for it.
-//
-//guard:i4
 func (s Spec) WithoutServicesOfAbsent(hasWorkload func(service string) bool) Spec {
 	if !slices.ContainsFunc(s.Absent, func(absent v1alpha2.WorkloadSpec) bool { return absent.Kind == v1alpha2.Deployment }) {
 		return s

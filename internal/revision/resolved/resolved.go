@@ -94,8 +94,6 @@ func (o *Objects) AddSource(object any) {
 //	Name  Strategy   Template     Unread
 //	web   BlueGreen  that of web  false
 //	mail  InPlace    empty        true
-//
-//guard:i1
 func From(release *v1alpha2.Release, objects Objects) Spec {
 	spec := Spec{Written: release.Spec, ListedServices: release.Spec.Services}
 	for _, declared := range release.Workloads() {
@@ -117,8 +115,6 @@ func From(release *v1alpha2.Release, objects Objects) Spec {
 }
 
 // resolve adds the content of its source to a workload. A workload without a source runs the inline template.
-//
-//guard:i1
 func (o Objects) resolve(declared v1alpha2.WorkloadSpec, inline corev1.PodTemplateSpec) Workload {
 	workload := Workload{
 		Workload: v1alpha2.Workload{
@@ -148,8 +144,6 @@ func (o Objects) resolve(declared v1alpha2.WorkloadSpec, inline corev1.PodTempla
 
 // WithHooks returns a copy of the Spec with other hook Jobs. A check that names a hook gets that Job. Like a pre-promotion
 // Job, such a check is left out until its hook has been applied.
-//
-//guard:i8
 func (s Spec) WithHooks(hooks map[string]v1alpha2.JobSpec) Spec {
 	s.Hooks = hooks
 	written := s.Written.HookChecks()
@@ -249,8 +243,6 @@ func (s Spec) BlueGreen() []Workload {
 // PrePromotionJobs returns the pre-promotion Jobs that run. A Job that references a hook inherits the hook's Pod template, and any
 // limits that it does not set itself. The result omits one whose hook has not been applied, because a first installation runs no
 // pre-upgrade hook either.
-//
-//guard:i20
 func (s Spec) PrePromotionJobs() (jobs []v1alpha2.PrePromotionJob) {
 	for _, job := range s.Written.PrePromotionJobs {
 		if job.JobRef != nil {

@@ -25,8 +25,6 @@ type PodTemplate struct {
 
 // PodTemplates returns the Pod templates of the workloads, of the pre-promotion Jobs and of the checks, in this order. It
 // leaves out Unread workloads. It also leaves out the invalid template of a Job, which package speccheck reports.
-//
-//guard:i1
 func (s Spec) PodTemplates() iter.Seq[PodTemplate] {
 	return func(yield func(PodTemplate) bool) {
 		for i := range s.Workloads {

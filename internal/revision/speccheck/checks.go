@@ -89,8 +89,6 @@ func targetProblems(field string, c v1alpha2.Check, spec resolved.Spec) []string
 }
 
 // All teams share the quota of a vendor, and a second check with the same CheckTemplate would only send the same requests again.
-//
-//guard:i18
 func repeatedAPIs(stage string, checks []v1alpha2.Check) (problems []string) {
 	used := map[string]bool{}
 	for _, c := range checks {

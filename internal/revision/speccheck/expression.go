@@ -14,8 +14,6 @@ import (
 const maxExpressionSize = 1000
 
 // CompileExpression compiles a regular expression from a spec, if it is small enough.
-//
-//guard:i18
 func CompileExpression(text string) (*regexp.Regexp, error) {
 	parsed, err := syntax.Parse(text, syntax.Perl)
 	if err != nil {

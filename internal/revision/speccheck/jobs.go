@@ -63,7 +63,6 @@ func jobPodProblems(field string, job *v1alpha2.JobCheck) []string {
 	return jobTemplateProblems(field+".job.template", template)
 }
 
-//guard:i8
 func jobTemplateProblems(at string, t corev1.PodTemplateSpec) []string {
 	problems := CommonProblems(at, t)
 	pod := t.Spec

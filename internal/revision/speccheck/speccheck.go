@@ -55,8 +55,6 @@ func Problems(spec resolved.Spec) []string {
 const maxContainers = 64
 
 // CommonProblems returns the mistakes that every Pod template can have. at is the path of the template, for messages.
-//
-//guard:i18
 func CommonProblems(at string, t corev1.PodTemplateSpec) (problems []string) {
 	if n := len(t.Spec.InitContainers) + len(t.Spec.Containers); n > maxContainers {
 		problems = append(problems, fmt.Sprintf(
@@ -66,8 +64,6 @@ func CommonProblems(at string, t corev1.PodTemplateSpec) (problems []string) {
 }
 
 // podProblems returns the mistakes that the template of any workload can have.
-//
-//guard:i1
 func podProblems(at string, t corev1.PodTemplateSpec) []string {
 	problems := append(CommonProblems(at, t), reservedKeyProblems(at+".metadata.annotations", t.Annotations)...)
 	if len(t.Spec.Containers) == 0 {

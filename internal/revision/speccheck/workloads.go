@@ -19,8 +19,6 @@ import (
 const maxInPlaceBytes = 64 << 10
 
 // duplicateProblems reports workloads that share a name or a source.
-//
-//guard:i19
 func duplicateProblems(workloads []resolved.Workload) (problems []string) {
 	for i, workload := range workloads {
 		for _, earlier := range workloads[:i] {
@@ -38,8 +36,6 @@ func duplicateProblems(workloads []resolved.Workload) (problems []string) {
 }
 
 // workloadProblems returns the mistakes in the content of a workload.
-//
-//guard:i19
 func workloadProblems(workload resolved.Workload) (problems []string) {
 	if workload.Unread {
 		return nil
@@ -55,7 +51,6 @@ func workloadProblems(workload resolved.Workload) (problems []string) {
 	return append(problems, templateProblems(workload.TemplatePath(), workload.Template)...)
 }
 
-//guard:i19
 func cronJobProblems(workload resolved.Workload) []string {
 	job := workload.CronJob.JobTemplate
 	pod := workload.Pod()

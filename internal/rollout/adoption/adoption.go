@@ -79,8 +79,6 @@ func Track(in *world.World, out *effect.Output, promoted Promoted) State {
 
 // updateStatus sets status.adopted while a blue/green source may have Pods of its own. Until the first promotion of its workload, that
 // field also says which of these Pods serve, and through which Services.
-//
-//guard:i1
 func (p *planner) updateStatus() {
 	sources := p.in.BlueGreenSources()
 	isUnusable := func(source *world.Source) bool { return source.Name == "" }
@@ -110,8 +108,6 @@ func (p *planner) updateStatus() {
 }
 
 // track adds a source and its Services to the status, unless it has no Pods of its own any more.
-//
-//guard:i1
 func (p *planner) track(source *world.Source, before *v1alpha2.AdoptedStatus) {
 	entry := before.Deployment(source.Name)
 	hasOtherSource := func(s v1alpha2.AdoptedService) bool { return s.Deployment != source.Name }
@@ -136,8 +132,6 @@ func (p *planner) track(source *world.Source, before *v1alpha2.AdoptedStatus) {
 
 // servicesOf returns the Services that select the adopted Pods of a source, or did so before the operator changed their selectors.
 // known is the last result.
-//
-//guard:i1
 func (p *planner) servicesOf(source *world.Source, known []v1alpha2.AdoptedService) (services []v1alpha2.AdoptedService) {
 	hasTooManyLabels := func(svc world.Service) bool { return len(svc.Selector) > SelectorLimit }
 	if i := slices.IndexFunc(p.in.Services, hasTooManyLabels); i >= 0 {

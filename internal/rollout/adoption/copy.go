@@ -31,8 +31,6 @@ func (s *State) workloadsOfCopy() []v1alpha2.Workload {
 // SyncCopy runs a copy of the adopted Pods in the color that the candidate does not use. The first promotion is rolled back
 // to this copy, and not to the adopted Deployment. Any user can start a Pod with the labels that the Services selected
 // before, but only the operator writes the labels of a color. It is only for the time before the first promotion.
-//
-//guard:i1
 func SyncCopy(s State, out *effect.Output, idleUse effect.IdleColorUse) State {
 	color := idleUse.Candidate.Other()
 	if s.Status == nil {
@@ -58,8 +56,6 @@ func SyncCopy(s State, out *effect.Output, idleUse effect.IdleColorUse) State {
 // deployCopy creates, updates or scales the copy of the adopted Deployment. People have not approved its template and its
 // configuration yet. So the copy has no Pods while the candidate waits for an approval to start. A team that sets
 // previewReplicas has little spare capacity, so the copy also waits until the candidate gets its full size.
-//
-//guard:i1
 func (s *State) deployCopy(out *effect.Output, color v1alpha2.Color, waitsForApproval bool) {
 	adopted := s.Status
 	target := s.firstRollbackTarget
@@ -113,8 +109,6 @@ func (s *State) WaitsForCopy(color v1alpha2.Color) bool {
 }
 
 // copyIsReady reports whether the initial revision is stored, and a color runs all its Pods and no others.
-//
-//guard:i1
 func (s *State) copyIsReady(color v1alpha2.Color) bool {
 	if s.firstRollbackTarget == nil || s.InitialDigest != s.firstRollbackTarget.Digest {
 		return false

@@ -30,8 +30,6 @@ func (s *State) FirstRollbackTarget() *revision.Revision {
 }
 
 // syncInitialRevision keeps the initial revision stored until the first promotion.
-//
-//guard:i1
 func (p *planner) syncInitialRevision() {
 	switch {
 	case p.Active != nil:
@@ -48,15 +46,12 @@ func (p *planner) syncInitialRevision() {
 	}
 }
 
-//guard:i1
 func (p *planner) forgetInitialRevision() {
 	p.InitialDigest = ""
 	p.firstRollbackTarget = nil
 }
 
 // storeInitialRevision stores the initial revision, and decides whether it becomes the first rollback target.
-//
-//guard:i1
 func (p *planner) storeInitialRevision() {
 	initial, err := p.in.SealRevision(p.in.InitialRevision.Revision, p.InitialDigest)
 	problems := p.problemsOfInitialRevision(err)
@@ -100,8 +95,6 @@ func (p *planner) setRevisionOfCopy(hash string) {
 
 // problemsOfInitialRevision says why the operator cannot run the initial revision. Its template comes from a ReplicaSet,
 // so the webhook has not validated it.
-//
-//guard:i1
 func (p *planner) problemsOfInitialRevision(sealErr error) []string {
 	problems := slices.Clone(p.in.InitialRevision.Missing)
 	if sealErr != nil {
@@ -118,8 +111,6 @@ func (p *planner) problemsOfInitialRevision(sealErr error) []string {
 
 // warnIfOldPodsAreInsecure reports whether the old Pods violate the Pod Security level of a policy. The operator only
 // warns, because blocking the promotion would keep the insecure Pods running.
-//
-//guard:i1
 func (p *planner) warnIfOldPodsAreInsecure() bool {
 	level, policy := approval.RequiresPodSecurity(p.in.Policies)
 	spec, _, _ := p.in.InitialSpec()

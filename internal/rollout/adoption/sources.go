@@ -16,8 +16,6 @@ import (
 
 // PauseSources pauses the Deployments and suspends the CronJobs that the Release lists. Before its first promotion, it waits
 // for the rollout of a blue/green workload to end, because the Services can keep only the Pods of one template.
-//
-//guard:i1
 func PauseSources(in *world.World, out *effect.Output, promoted Promoted) {
 	for _, former := range in.FormerSources {
 		releaseFormerSource(in, out, promoted, former)
@@ -48,8 +46,6 @@ func PauseSources(in *world.World, out *effect.Output, promoted Promoted) {
 
 // releaseFormerSource gives back a Deployment or CronJob that the spec no longer names. If the policies allow it, a Deployment then
 // runs as in plain Kubernetes. It must not run beside its own copy, or start just before the same apply deletes it.
-//
-//guard:i19
 func releaseFormerSource(in *world.World, out *effect.Output, promoted Promoted, former world.Source) {
 	settlesAt := apply.PruningSettlesAt(former.UnusedSince)
 	switch {

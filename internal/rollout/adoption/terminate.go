@@ -23,8 +23,6 @@ const arrivesWithin = time.Minute
 //
 // Helm creates a new Deployment before it writes the Release, and Kubernetes starts its Pods immediately. These Pods belong to
 // the change that waits for approval, so they terminate too.
-//
-//guard:i2
 func TerminatePods(s State, out *effect.Output, promoted Promoted, hasTakenOver func(*v1alpha2.Workload) bool) State {
 	if promoted.IsSwitching {
 		return s
@@ -72,8 +70,6 @@ func (p *planner) forget(deployment string) {
 }
 
 // deleteReplicaSets begins with those that have no Pods, or Kubernetes would scale one of them up.
-//
-//guard:i2
 func (p *planner) deleteReplicaSets(source *world.Source) {
 	for _, set := range source.ReplicaSets {
 		p.out.DoLater(effect.Delete{
@@ -86,8 +82,6 @@ func (p *planner) deleteReplicaSets(source *world.Source) {
 }
 
 // successorOf returns the workload that the active revision takes from a source, or nil.
-//
-//guard:i19
 func (p *planner) successorOf(source *world.Source) *v1alpha2.Workload {
 	if p.Active == nil {
 		return nil

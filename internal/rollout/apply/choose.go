@@ -32,8 +32,6 @@ import (
 //	no other object follows within hookDelay         v1          v1b          v1 with the hook v1b, a candidate
 //
 // status.usedHooks tells the fourth row from the last one.
-//
-//guard:i1
 func Choose(w *world.World) world.Newest {
 	written := w.Newest
 	written.Apply = world.Apply{HookHashes: map[string]string{}}
@@ -72,8 +70,6 @@ func withConfig(w *world.World, newest world.Newest, kept []v1alpha2.ConfigSnaps
 }
 
 // chooseHooks returns a spec as it is, or with the hooks of the known revision that its other objects belong to.
-//
-//guard:i1
 func chooseHooks(w *world.World, newest world.Newest) world.Newest {
 	writes := hookWrites(w)
 	if len(writes) == 0 && len(newest.Spec.Written.HookUses()) == 0 {
@@ -104,8 +100,6 @@ func chooseHooks(w *world.World, newest world.Newest) world.Newest {
 
 // onlyLacksJobs reports whether some hook Jobs of a known revision are gone, and no Job is new. No apply has that effect. It happens if
 // the Release is deleted and recreated, because the operator does not store a hook that no jobRef names.
-//
-//guard:i17
 func onlyLacksJobs(newest, earlier world.Apply) bool {
 	for name, hash := range newest.HookHashes {
 		if earlier.HookHashes[name] != hash {
@@ -117,8 +111,6 @@ func onlyLacksJobs(newest, earlier world.Apply) bool {
 
 // findRevisionWithOtherHooks returns a spec with the hooks of a known revision, if only these hooks separate it from that revision. It
 // finds nothing if a known revision has the newest hooks too.
-//
-//guard:i1
 func findRevisionWithOtherHooks(w *world.World, newest world.Newest) (earlier world.Newest, found bool) {
 	status := &w.Release.Status
 	var known []*v1alpha2.RevisionStatus
@@ -145,8 +137,6 @@ func findRevisionWithOtherHooks(w *world.World, newest world.Newest) (earlier wo
 
 // withHooksOf returns a spec with the hook Jobs of a known revision. It also takes those ConfigMaps and Secrets from that revision that
 // are hooks, or that only the earlier Jobs use.
-//
-//guard:i1
 func withHooksOf(w *world.World, newest world.Newest, known *revision.Revision) world.Newest {
 	newest.Spec = newest.Spec.WithHooks(maps.Clone(known.Hooks))
 	newest.Apply = world.Apply{HookHashes: map[string]string{}}
@@ -174,8 +164,6 @@ func withHooksOf(w *world.World, newest world.Newest, known *revision.Revision) 
 //
 // For example, v1 has no pre-promotion Jobs, and the active revision v2 added the Job migrate. After helm rollback, the Deployment is
 // that of v1, and the Release is still that of v2. The result then has no Jobs, and the SpecHash and RevisionHash of v1.
-//
-//guard:i1
 func withJobsOfRollbackTarget(w *world.World, written world.Newest) (restored world.Newest, isRestored bool) {
 	status := &w.Release.Status
 	if status.Active == nil {
@@ -206,8 +194,6 @@ func withJobsOfRollbackTarget(w *world.World, written world.Newest) (restored wo
 
 // rollbackRestoresObjects reports whether helm rollback would change anything that a revision consists of. It sends no hooks. If only
 // the pre-promotion Jobs separate two revisions, the objects fit both of them, and so do not show a rollback.
-//
-//guard:i1
 func rollbackRestoresObjects(w *world.World, from *v1alpha2.RevisionStatus, to *revision.Revision) bool {
 	isOtherSource := func(source v1alpha2.Source) bool {
 		return !w.IsHook(source.ConfigRef) && !slices.Contains(from.Sources, source)

@@ -15,8 +15,6 @@ import (
 // ResolveCopies returns the snapshot that a revision has for each of some ConfigMaps and Secrets, sorted by kind and name. It keeps the
 // snapshots that the revision already has, and creates the others from w.Originals. missing says which of these the operator cannot
 // snapshot.
-//
-//guard:i1
 func ResolveCopies(
 	w *world.World, rev revision.Revision, sources []configcopy.Source,
 ) (copies []v1alpha2.ConfigSnapshot, missing []string) {
@@ -58,8 +56,6 @@ func keepCopyNames(w *world.World, wanted []v1alpha2.ConfigSnapshot) {
 
 // withRotations returns the copies of a known revision if only rotations separate it from rev. Otherwise rev is a new
 // revision. The result then shares the rotating copies that are still current, and proposes which other Secrets rotate.
-//
-//guard:i1
 func withRotations(w *world.World, owner configcopy.Owner, rev revision.Revision) []v1alpha2.ConfigSnapshot {
 	secrets := w.Secrets
 	wanted := rev.Config

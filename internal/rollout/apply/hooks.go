@@ -55,8 +55,6 @@ func lastWriteTime(writes []world.HookWrite) (last time.Time) {
 // HooksToWatch names the Jobs that Choose needs in w.Hooks.Runs. An apply can have more hooks than spec.prePromotionJobs references. They
 // run normally, which can take minutes, and the deployment tool writes the other objects only afterward. The result is usually
 // empty.
-//
-//guard:i13
 func HooksToWatch(w *world.World) (jobs []string) {
 	writes := hookWrites(w)
 	lastWrite := lastWriteTime(writes)
@@ -79,8 +77,6 @@ func HooksToWatch(w *world.World) (jobs []string) {
 //
 // An apply has failed if one of its hooks has, or if its hook has a new version of the application's image that no workload has got.
 // A hook that gets the version of the workloads completes an apply. Waiting would let people promote them with the earlier migration.
-//
-//guard:i1
 func hooksSettleAt(w *world.World, newest, earlier world.Newest) (settlesAt time.Time, hasFailed bool) {
 	hasOtherTag := hook.ImageWithOtherTag(newest.Spec) != ""
 	hadOtherTag := hook.ImageWithOtherTag(earlier.Spec) != ""

@@ -43,8 +43,6 @@ const unmanagedWorkloadsPoll = 8 * pause
 
 // ExpectsMoreWrites reports whether more writes of the same apply can follow a new candidate. They can if the revision consists of more
 // objects than the Release, or if another object has caused the candidate. A first candidate does not wait, because it replaces no Pods.
-//
-//guard:i1
 func ExpectsMoreWrites(cand *v1alpha2.CandidateStatus, active *v1alpha2.ActiveStatus) bool {
 	if active == nil {
 		return false
@@ -56,8 +54,6 @@ func ExpectsMoreWrites(cand *v1alpha2.CandidateStatus, active *v1alpha2.ActiveSt
 
 // CandidateSettlesAt returns until when a new candidate waits for more writes. It is zero if no more can follow. If the configuration
 // has returned to that of the previous revision, a rollback may follow, and the candidate waits longer. active and previous can be nil.
-//
-//guard:i3
 func CandidateSettlesAt(cand *v1alpha2.CandidateStatus, active *v1alpha2.ActiveStatus, previous *v1alpha2.PreviousStatus) time.Time {
 	if !ExpectsMoreWrites(cand, active) {
 		return time.Time{}

@@ -19,7 +19,6 @@ import (
 
 // Package authors has the rules of authorship. This file collects their input, and stores their results.
 
-//guard:i6
 func (c *State) writes() authors.Writes {
 	return authors.Writes{
 		Spec:     c.writtenSpec(),
@@ -45,7 +44,6 @@ func (c *State) writtenSpec() authors.Spec {
 	}
 }
 
-//guard:i6
 func (c *State) writtenObjects() authors.Objects {
 	active := c.serving.Active
 	sources := c.in.SourceVersions()
@@ -77,8 +75,6 @@ func (c *State) writtenObjects() authors.Objects {
 
 // changedSources returns the sources and hook Jobs whose content the active revision does not run. An adopted revision lists the first
 // candidate's hooks, so that a second apply of it has the same hash. It has never run them, so they keep their authors.
-//
-//guard:i6
 func (c *State) changedSources() []authors.ChangedObject {
 	active := c.serving.Active
 	if stored := c.in.StoredRevision(cmp.Or(active, &v1alpha2.ActiveStatus{}).Digest); stored != nil && stored.Number == 0 {
@@ -92,8 +88,6 @@ func (c *State) changedSources() []authors.ChangedObject {
 }
 
 // deletedSources returns the sources of optional workloads that the active revision has, and that no longer exist.
-//
-//guard:i6
 func (c *State) deletedSources() (deleted []authors.ChangedObject) {
 	active := cmp.Or(c.serving.Active, &v1alpha2.ActiveStatus{})
 	for _, absent := range c.in.Spec.Absent {
@@ -117,8 +111,6 @@ func (c *State) optionalSources() (refs []v1alpha2.ConfigRef) {
 
 // deleters returns who deleted the source of each absent workload. Only the object that the operator saw last counts. For example, dana
 // deletes a Deployment and creates it again. If mallory then deletes it while the webhook is down, dana's receipt must not explain that.
-//
-//guard:i6
 func (c *State) deleters() map[v1alpha2.ConfigRef]authors.Writers {
 	all := map[v1alpha2.ConfigRef]authors.Writers{}
 	for _, absent := range c.in.Spec.Absent {
@@ -129,8 +121,6 @@ func (c *State) deleters() map[v1alpha2.ConfigRef]authors.Writers {
 }
 
 // nextSourceUIDs returns the next status.sourceUIDs.
-//
-//guard:i6
 func (c *State) nextSourceUIDs() map[string]string {
 	uids := map[string]string{}
 	for _, workload := range c.in.Release.References() {
@@ -149,8 +139,6 @@ func sourceKey(ref v1alpha2.ConfigRef) string { return string(ref.Kind) + "/" + 
 
 // servicesRemovedFromRelease returns the protected Services that an edit of the Release has removed. The Services of an absent
 // workload are still listed, and their author is the user who deleted that workload.
-//
-//guard:i6
 func (c *State) servicesRemovedFromRelease() []string {
 	return slices.DeleteFunc(c.in.UnlistedServices(c.serving.Active), func(name string) bool {
 		return v1alpha2.HasService(c.in.Release.Spec.Services, name)
@@ -159,8 +147,6 @@ func (c *State) servicesRemovedFromRelease() []string {
 
 // servicesOfEarlierDeletions returns the protected Services of absent workloads that the active revision lacks too. If a deletion
 // restores the previous revision, it is a rollback, and has no candidate. The next candidate then ends the protection.
-//
-//guard:i6
 func (c *State) servicesOfEarlierDeletions() (services []v1alpha2.UnlistedService) {
 	active := c.serving.Active
 	for _, name := range c.in.UnlistedServices(active) {
@@ -175,8 +161,6 @@ func (c *State) servicesOfEarlierDeletions() (services []v1alpha2.UnlistedServic
 }
 
 // deletersOfDeployments returns who deleted the absent Deployments, or nil if one of them is unknown.
-//
-//guard:i6
 func (c *State) deletersOfDeployments() (names []string) {
 	for ref, deleters := range c.deleters() {
 		if ref.Kind != v1alpha2.Deployment {
@@ -192,8 +176,6 @@ func (c *State) deletersOfDeployments() (names []string) {
 
 // lostRoutes returns the listed Services that have left the candidate, although their workload has not. While a Deployment is absent,
 // that happens to each Service that is deleted or selects no workload.
-//
-//guard:i6
 func (c *State) lostRoutes() (services []string) {
 	for _, route := range cmp.Or(c.Status, &v1alpha2.CandidateStatus{}).Routes {
 		isListed := v1alpha2.HasService(c.in.Release.Spec.Services, route.Service)
@@ -215,22 +197,16 @@ func (c *State) Baseline() authors.Baseline {
 }
 
 // addAuthorsOfSpec updates the current candidate, or the one that replaces it.
-//
-//guard:i6
 func (c *State) addAuthorsOfSpec(cand *v1alpha2.CandidateStatus) {
 	authors.Of(cand).WithSpec(c.writtenSpec(), c.serving.Active, c.Status).StoreIn(cand)
 }
 
 // addAuthorsOfObjects takes the objects of the candidate that this decision replaces, if any.
-//
-//guard:i6
 func (c *State) addAuthorsOfObjects(replaced ...v1alpha2.ConfigSnapshot) {
 	authors.Next(authors.Of(c.Status), c.writes(), replaced).StoreIn(c.Status)
 }
 
 // addAuthorsOfEarlierChanges needs the sealed content, because the active revision also has what admission controllers have added.
-//
-//guard:i6
 func (c *State) addAuthorsOfEarlierChanges(content *revision.Revision) {
 	if len(c.earlierChanges) == 0 {
 		return
@@ -240,8 +216,6 @@ func (c *State) addAuthorsOfEarlierChanges(content *revision.Revision) {
 }
 
 // attributeChanges stores who wrote each field of a new candidate. replaced is the candidate before it, or nil.
-//
-//guard:i6
 func (c *State) attributeChanges(replaced *v1alpha2.CandidateStatus) {
 	content := c.in.NewestRevision()
 	content.SecretKeys = c.in.SecretKeysOf(content.Config)
@@ -252,15 +226,11 @@ func (c *State) attributeChanges(replaced *v1alpha2.CandidateStatus) {
 }
 
 // HasChangeOfUnknownAuthor reports whether a difference between the candidate and the active revision has an unknown author.
-//
-//guard:i6
 func (c *State) HasChangeOfUnknownAuthor() bool {
 	return c.Status.RepeatsUnknownChange || authors.Changes(c.Status.Changes).HasUnknownAuthor()
 }
 
 // withdrawCandidate ends a candidate because the spec is that of the active revision again.
-//
-//guard:i6
 func (c *State) withdrawCandidate() {
 	if c.Status != nil {
 		c.earlierChanges = c.earlierChanges.With(c.Status.Changes...)
@@ -270,8 +240,6 @@ func (c *State) withdrawCandidate() {
 
 // forgetChangesIfActive ends the authorship of the candidate's changes if a switch has made them active. That is also the case for the
 // candidate of a person who has applied the previous revision.
-//
-//guard:i6
 func (c *State) forgetChangesIfActive() {
 	active := c.serving.Active
 	if c.Status != nil && active != nil && c.Status.RevisionHash == active.RevisionHash {
@@ -282,8 +250,6 @@ func (c *State) forgetChangesIfActive() {
 }
 
 // rememberRolledBackChange stores what a revision had changed, when a rollback has replaced it.
-//
-//guard:i6
 func (c *State) rememberRolledBackChange(failed *v1alpha2.ActiveStatus) {
 	var fields []string
 	if content := c.in.ContentOf(&failed.RevisionStatus); content != nil {
@@ -295,8 +261,6 @@ func (c *State) rememberRolledBackChange(failed *v1alpha2.ActiveStatus) {
 // An application that is older than its policy has an unknown author, and the policy can reject unknown authors. So its owner
 // can list the namespace in spec.adoptions. excuseAdoptedWorkloads marks a first candidate during that time.
 // Package approval then asks for one more approval instead. Approvers see each template that no Pod runs as new.
-//
-//guard:i6
 func (c *State) excuseAdoptedWorkloads() {
 	if c.Status == nil {
 		return

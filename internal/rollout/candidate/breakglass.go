@@ -16,8 +16,6 @@ const maxIgnoredRequests = 8
 
 // reportIgnoredRequests lists the break-glass requests that do not count in the status. It sends an event for each request
 // once, and again when the reason changes.
-//
-//guard:i1
 func (c *State) reportIgnoredRequests(requests []effect.IgnoredRequest) {
 	if c.Status == nil || len(requests)+len(c.Status.Ignored) == 0 {
 		return

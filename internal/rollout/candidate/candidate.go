@@ -215,8 +215,6 @@ func (c *State) FillStatus(status *v1alpha2.ReleaseStatus) {
 
 // usedHooks returns the next status.usedHooks. New hooks count as used only when a revision of the status has them. A spec with a
 // missing ConfigMap makes no candidate, for example. Its hooks must still be new after people have fixed that.
-//
-//guard:i20
 func (c *State) usedHooks() string {
 	isCandidate := c.Status != nil && c.Status.RevisionHash == c.in.RevisionHash
 	isActive := c.serving.Active != nil && c.serving.Active.RevisionHash == c.in.RevisionHash
@@ -253,15 +251,11 @@ func (c *State) IdleColorUse() effect.IdleColorUse {
 func (c *State) environment() world.Environment { return c.in.NewestEnvironment(c.Status.Color) }
 
 // matchesSpec reports whether there is a candidate, and the spec with its ConfigMaps and Secrets has not changed since its selection.
-//
-//guard:i1
 func (c *State) matchesSpec() bool {
 	return c.Status != nil && c.Status.RevisionHash == c.in.RevisionHash
 }
 
 // MayContinue reports whether there is a candidate that is not halted, vetoed, paused or blocked.
-//
-//guard:i2
 func (c *State) MayContinue() bool {
 	if c.Status == nil {
 		return false
@@ -271,8 +265,6 @@ func (c *State) MayContinue() bool {
 }
 
 // Blockers returns the problems that a user has to fix before the candidate can continue, the most important fault first.
-//
-//guard:i1
 func (c *State) Blockers() []*effect.Wait {
 	return slices.Concat(
 		c.faults,
@@ -283,14 +275,10 @@ func (c *State) Blockers() []*effect.Wait {
 }
 
 // MayChangeIdleColor reports whether the operator may change the idle color for the candidate.
-//
-//guard:i2
 func (c *State) MayChangeIdleColor() bool { return c.MayContinue() && c.WaitForIdleColor() == nil }
 
 // WaitForIdleColor says why the candidate cannot have its color yet: a rollback needs the Pods of that color, or traffic can reach
 // them. It is nil if the color is free.
-//
-//guard:i2
 func (c *State) WaitForIdleColor() *effect.Wait {
 	switch {
 	case c.serving.RedeployingPrevious:

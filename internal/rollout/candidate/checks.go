@@ -93,8 +93,6 @@ func (c *State) describePassedChecks() string {
 }
 
 // PassesChecks reports whether the candidate has passed its checks, and the operator can still connect to it.
-//
-//guard:i8
 func (c *State) PassesChecks() bool {
 	canConnect := c.out.FirstWait(effect.Alarm) == nil && c.out.ChecksPassNow(effect.StageConnect)
 	return canConnect && c.Checks.Passed(c.Status.Digest, checklist.PrePromotion(c.in.Spec))
@@ -102,8 +100,6 @@ func (c *State) PassesChecks() bool {
 
 // restartChecks forgets the results of the checks, because they are about other Pods or other data. The candidate gets the
 // full time of its deadline again.
-//
-//guard:i1
 func (c *State) restartChecks() {
 	c.Status.Attempt++
 	c.Status.ReadyTime = nil

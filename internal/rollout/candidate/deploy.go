@@ -16,8 +16,6 @@ import (
 )
 
 // IsDeployed reports whether an environment has the candidate's templates, unchanged since the digest was computed.
-//
-//guard:i2
 func IsDeployed(cand *v1alpha2.CandidateStatus, environment world.Environment) bool {
 	templatesAreUnchanged := cand.TemplateHash == "" || cand.TemplateHash == environment.TemplateHash()
 	return environment.Runs(cand.RevisionHash) && templatesAreUnchanged
@@ -25,8 +23,6 @@ func IsDeployed(cand *v1alpha2.CandidateStatus, environment world.Environment) b
 
 // WaitBeforeDeploying says why the operator does not deploy the candidate yet, although it may change the idle color.
 // It is nil if there is no such reason.
-//
-//guard:i1
 func (c *State) WaitBeforeDeploying() *effect.Wait {
 	switch {
 	case c.Status != nil && c.YieldsCapacity():
@@ -47,8 +43,6 @@ func (c *State) WaitBeforeDeploying() *effect.Wait {
 //
 // ProgressTime is when the time of spec.progressDeadlineSeconds began. It is nil while the candidate has to wait for
 // anything other than its own Pods and checks, so that waiting never fails a release.
-//
-//guard:i1
 func (c *State) deployToIdleColor() {
 	if !c.MayChangeIdleColor() || c.WaitBeforeDeploying() != nil {
 		if c.Status != nil {
@@ -94,8 +88,6 @@ func (c *State) deployToIdleColor() {
 }
 
 // scaleToDesiredReplicas scales the Deployment of the candidate, unless that needs a permit of the gate.
-//
-//guard:i1
 func (c *State) scaleToDesiredReplicas(environment world.Environment) {
 	c.scalesWithPermit = c.NeedsPermitToStart()
 	if !c.scalesWithPermit {
@@ -110,8 +102,6 @@ func (c *State) scaleToDesiredReplicas(environment world.Environment) {
 }
 
 // markPodsAvailable stores since when all desired Pods are available, and how many Pods the checks test at least.
-//
-//guard:i1
 func (c *State) markPodsAvailable() {
 	if c.Status.ReadyTime == nil {
 		c.Status.ReadyTime = c.in.TimestampPtr()
@@ -179,8 +169,6 @@ func (c *State) applyDeployments(revisionHash string, size world.Size) {
 //
 // renumberIfRestoreFailed lets the operator try once. If the template still differs, the Deployment as it is becomes a new
 // revision, which needs new votes. wasRestored is true if the Deployment is known to come from that try.
-//
-//guard:i1
 func (c *State) renumberIfRestoreFailed(environment world.Environment, wasRestored bool) (renumbered bool) {
 	if !environment.Runs(c.Status.RevisionHash) {
 		return false
@@ -213,8 +201,6 @@ func (c *State) routePreviews(color v1alpha2.Color) {
 
 // returnPreviewsIfUnserved makes the preview Services select the active color, if the idle color has no Pods for them or is
 // about to lose them. The Job of a check must never reach the active revision, so a candidate keeps the previews during its tests.
-//
-//guard:i8
 func (c *State) returnPreviewsIfUnserved() {
 	active := c.serving.Active
 	if active == nil || c.traffic.IsSwitching() || !c.serving.HasReadyPods() {

@@ -15,8 +15,6 @@ import (
 // Approvals cover more than the revision hash does, such as the ports of a Service or a CheckTemplate. When one of these
 // changes, the candidate gets a new revision number and digest. But a veto is a vote on the digest, so the digest stays the
 // same until the veto is withdrawn.
-//
-//guard:i1
 func (c *State) refreshDigest() {
 	cand := c.Status
 	environment := c.environment()
@@ -58,8 +56,6 @@ func (c *State) refreshDigest() {
 }
 
 // mayComputeDigest reports whether everything that the digest covers is known and valid.
-//
-//guard:i1
 func (c *State) mayComputeDigest(environment world.Environment) bool {
 	switch {
 	case !IsDeployed(c.Status, environment):
@@ -79,8 +75,6 @@ func (c *State) mayComputeDigest(environment world.Environment) bool {
 }
 
 // renumberCandidate gives the candidate the next revision number. It no longer counts as ready or tested.
-//
-//guard:i1
 func (c *State) renumberCandidate() {
 	c.revisionNumber++
 	c.Status.RevisionNumber = c.revisionNumber
@@ -96,8 +90,6 @@ func (c *State) withdrawDigest() {
 }
 
 // revisionContent returns the candidate as people wrote it, with the images that its tags stand for.
-//
-//guard:i1
 func (c *State) revisionContent() *revision.Revision {
 	content := c.in.NewestRevision()
 	content.Number = c.Status.RevisionNumber
@@ -108,8 +100,6 @@ func (c *State) revisionContent() *revision.Revision {
 }
 
 // sealRevision returns the candidate with the Pod template that its Deployment really has, and with the digest of that content.
-//
-//guard:i1
 func (c *State) sealRevision(environment world.Environment) (*revision.Stored, error) {
 	return c.in.SealRevision(c.revisionContent().WithTemplates(environment.Templates()), c.Status.Digest)
 }

@@ -118,8 +118,6 @@ func (c *State) haltRolledBackRevision(failed *v1alpha2.ActiveStatus, why string
 
 // abortIfRequested halts the candidate if the abort annotation names it. It does not touch the active revision, and leaves
 // a switch that has begun to the earlier stages, which cancel it or roll it back.
-//
-//guard:i1
 func (c *State) abortIfRequested() {
 	if c.Status == nil || c.Status.Halted != nil || c.traffic.IsSwitching() {
 		return
@@ -132,8 +130,6 @@ func (c *State) abortIfRequested() {
 // retryIfRequested makes a new candidate of a halted revision that never had traffic, if the retry annotation names it.
 // The new candidate needs new votes, because the approvers did not know that the revision would fail. A new digest
 // would end a veto, so the retry waits until the veto is withdrawn.
-//
-//guard:i1
 func (c *State) retryIfRequested() {
 	if !c.matchesSpec() || c.traffic.IsSwitching() {
 		return
@@ -158,8 +154,6 @@ func (c *State) retryIfRequested() {
 
 // stopIfVetoed sets the VetoTime of a vetoed candidate, and clears it when the veto is withdrawn. Stage serving scales a
 // stopped candidate down. If that has already happened when the veto is withdrawn, the new Pods have to pass the checks again.
-//
-//guard:i2
 func (c *State) stopIfVetoed() {
 	if c.Status == nil || c.traffic.IsSwitching() {
 		return
@@ -183,8 +177,6 @@ func (c *State) hasRejection() bool {
 
 // MayBeVetoed reports whether a new digest could end a veto. Without a policy or without known authors,
 // the operator counts no votes, so each rejection may be a veto.
-//
-//guard:i6
 func (c *State) MayBeVetoed() bool {
 	outcome := c.in.EvaluateVotes(c.Status).Outcome
 	if outcome == approval.Rejected {
@@ -197,8 +189,6 @@ func (c *State) MayBeVetoed() bool {
 }
 
 // stoppedSince returns when the revision in the idle color failed, or people stopped it. It is zero otherwise.
-//
-//guard:i2
 func (c *State) stoppedSince() time.Time {
 	switch {
 	case c.Status != nil && c.Status.Halted != nil:

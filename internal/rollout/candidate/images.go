@@ -23,8 +23,6 @@ import (
 // If that Job fails, it comes from a first Pod (resolveTags), or from the Deployment of an earlier candidate (inheritImages).
 
 // WaitForApprovedImages says which Pod of the candidate does not run the approved image digests. It is nil if all do.
-//
-//guard:i1
 func (c *State) WaitForApprovedImages() *effect.Wait {
 	for _, deployment := range c.environment() {
 		if wait := c.waitForApprovedImagesOf(deployment); wait != nil {
@@ -34,7 +32,6 @@ func (c *State) WaitForApprovedImages() *effect.Wait {
 	return nil
 }
 
-//guard:i1
 func (c *State) waitForApprovedImagesOf(deployment *world.Instance) *effect.Wait {
 	pinned := deployment.PinnedImages()
 	if len(pinned) == 0 {
@@ -60,8 +57,6 @@ func (c *State) waitForApprovedImagesOf(deployment *world.Instance) *effect.Wait
 
 // containerWithLostDigest names a container whose image has lost its digest in the Deployment of the candidate. It is empty if
 // there is no such container, or if the Deployment runs another revision.
-//
-//guard:i1
 func (c *State) containerWithLostDigest(environment world.Environment) (container string) {
 	for _, deployment := range environment {
 		if deployment.Exists && deployment.RevisionHash == c.Status.RevisionHash && c.matchesSpec() {
@@ -80,8 +75,6 @@ func (c *State) writtenTemplate(deployment *world.Instance) *corev1.PodTemplateS
 
 // pinEnvironment returns the tags of an environment with their digests. imagesOf returns what a Deployment runs, by container name.
 // isComplete is false, and pinned is nil, until each tag is known.
-//
-//guard:i1
 func (c *State) pinEnvironment(imagesOf func(*world.Instance) map[string]string) (pinned []string, isComplete bool) {
 	for _, deployment := range c.environment() {
 		tagged := imageref.TaggedContainers(c.writtenTemplate(deployment).Spec)
@@ -105,8 +98,6 @@ func (c *State) haltForLostDigest(container string) {
 
 // imagesOfRollbackTarget returns the pinned images of the rollback target if the candidate has its spec, or nil. Their Pods share the
 // revision label, which a rollback makes the Services select without an approval. So the candidate must not follow a moved tag.
-//
-//guard:i1
 func (c *State) imagesOfRollbackTarget() []string {
 	if c.Status == nil || c.serving.Active == nil {
 		return nil
@@ -119,8 +110,6 @@ func (c *State) imagesOfRollbackTarget() []string {
 }
 
 // keepImagesOfRollbackTarget warns, because Kubernetes would pull the image that a tag names now.
-//
-//guard:i1
 func (c *State) keepImagesOfRollbackTarget() {
 	images := c.imagesOfRollbackTarget()
 	if len(images) == 0 {
@@ -133,8 +122,6 @@ func (c *State) keepImagesOfRollbackTarget() {
 
 // pinAttestedImages gives the tags of the candidate the digests that attestations name. If an attestation arrives late, and
 // names another digest than the node pulled, a new candidate replaces this one.
-//
-//guard:i1
 func (c *State) pinAttestedImages() {
 	if !c.matchesSpec() || c.Status.Halted != nil || c.IsReinstating() {
 		return
@@ -184,8 +171,6 @@ func (c *State) resolveTags(environment world.Environment) (areResolved bool) {
 
 // inheritImages takes the image digests from the Deployment of an earlier candidate with the same content. The new
 // candidate keeps these Pods, so no first Pod resolves its tags. Its in-place workloads and pre-promotion Jobs need the digests too.
-//
-//guard:i1
 func (c *State) inheritImages() {
 	if c.Status.Digest != "" || len(c.unresolvedTagsOfColor()) == 0 {
 		return

@@ -31,8 +31,6 @@ import (
 // Such a workload runs only while the gate is open. It is also new if it was blue/green before.
 
 // newInPlace returns the in-place Deployments of the spec that the active revision lacks, and that can run beside all present Pods.
-//
-//guard:i19
 func (c *State) newInPlace() (workloads []v1alpha2.Workload) {
 	var running []v1alpha2.Workload
 	if active := c.serving.Active; active != nil {
@@ -87,8 +85,6 @@ func (c *State) inPlaceMayPrecedeNextJob() bool {
 }
 
 // runNewInPlaceIfPermitted starts the new workloads that cannot wait for the promotion, and ends them when the gate closes.
-//
-//guard:i21
 func (c *State) runNewInPlaceIfPermitted(permits Permits) {
 	if c.Status == nil || c.traffic.IsSwitching() {
 		return
@@ -114,7 +110,6 @@ func (c *State) runNewInPlaceIfPermitted(permits Permits) {
 	}
 }
 
-//guard:i21
 func (c *State) startInPlace(name string, permit effect.VerifyGate) {
 	content := &c.in.StoredRevision(c.Status.Digest).Revision
 	write, isNeeded := inplace.StartBeforeSwitch(c.in, c.serving.Active, content, content.Workload(name))
@@ -131,8 +126,6 @@ func (c *State) startInPlace(name string, permit effect.VerifyGate) {
 
 // endStartedWorkloads deletes the workloads that have started for a candidate. The status names each of them until it is gone, or until a
 // rollback has made it a workload of the active revision.
-//
-//guard:i21
 func (c *State) endStartedWorkloads() {
 	var remaining []string
 	for _, name := range c.Status.StartedWorkloads {
@@ -169,8 +162,6 @@ func (c *State) haltIfInPlaceFails(name string) {
 }
 
 // WaitForNewInPlace is nil unless the switch would leave a Service without Pods.
-//
-//guard:i4
 func (c *State) WaitForNewInPlace() *effect.Wait {
 	for _, workload := range c.newInPlace() {
 		replicas := c.in.Replicas(workload.Name)

@@ -17,8 +17,6 @@ import (
 )
 
 // runJobChecks creates, starts or reads the Job of each check that is a Job and has no final result.
-//
-//guard:i8
 func (c *State) runJobChecks(declared []v1alpha2.Check, environment world.Environment) {
 	cand := c.Status
 	for _, check := range declared {
@@ -54,8 +52,6 @@ func (c *State) runJobChecks(declared []v1alpha2.Check, environment world.Enviro
 }
 
 // waitBeforeJob says why the operator does not start the Job of a check yet, or is empty.
-//
-//guard:i8
 func (c *State) waitBeforeJob(check v1alpha2.Check, pods []jobrun.Target) string {
 	if c.Status.ReadyTime != nil {
 		endOfDelay := c.Status.ReadyTime.Add(world.Seconds(check.InitialDelaySeconds))

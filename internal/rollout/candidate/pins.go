@@ -65,8 +65,6 @@ func (c *State) unresolvedTagsOfColor() []string {
 }
 
 // awaitsFirstPinJobs reports whether the candidate gets no Deployment and no digest yet, because its Jobs have neither ended nor failed.
-//
-//guard:i1
 func (c *State) awaitsFirstPinJobs() bool {
 	return c.matchesSpec() && c.Status.Digest == "" && !c.Status.PinJobFailed && len(c.unresolvedTags(c.in.Spec)) > 0
 }
@@ -147,8 +145,6 @@ func pinTroubleSuffix(jobs []pinJob) string {
 }
 
 // pinTags runs the Jobs, and gives the tags of the candidate the digests that they show.
-//
-//guard:i21
 func (c *State) pinTags() {
 	jobs := c.readPinJobs()
 	if slices.ContainsFunc(jobs, func(job pinJob) bool { return job.hasFailed }) {
@@ -209,8 +205,6 @@ func (c *State) pinWhileWaiting() {
 
 // tagThatNeedsDigest returns a tag without a digest that no Pod of the application may resolve, or is empty. An imported image is
 // no exception here.
-//
-//guard:i21
 func (c *State) tagThatNeedsDigest() string {
 	var spec resolved.Spec
 	switch {
@@ -271,8 +265,6 @@ func (c *State) runPinJobs() {
 }
 
 // readPinJobs reads the Jobs for the unresolved tags. If Kubernetes rejects a Pod, another Job tries the next size.
-//
-//guard:i1
 func (c *State) readPinJobs() (jobs []pinJob) {
 	if !c.needsPinJobs() {
 		return nil
@@ -300,8 +292,6 @@ func (c *State) readPinJobs() (jobs []pinJob) {
 
 // judgePinJob returns the images that the Pod of a Job reports, or whether it will report none. A Pod that has ended without a report
 // proves nothing, because users can delete it, or have it evicted.
-//
-//guard:i1
 func (c *State) judgePinJob(job *world.Job, pod corev1.PodSpec) (images []string, hasFailed bool) {
 	if job == nil {
 		return nil, c.in.DeniedWrite != ""

@@ -19,8 +19,6 @@ import (
 // testConnections finds faults that would otherwise show only after the switch. The candidate has to serve the target
 // ports of its Services, and the postPromotion checks have to connect to it. A problem halts nothing, because the
 // application may still start, and because the network can be the cause.
-//
-//guard:i8
 func (c *State) testConnections(environment world.Environment) {
 	for _, service := range c.in.SpecServices() {
 		deployment := environment.Find(func(d *world.Instance) bool { return d.Slot.Workload == service.Workload })
@@ -41,8 +39,6 @@ func (c *State) testConnections(environment world.Environment) {
 }
 
 // testTargetPort reports a fault if the Pods of the candidate do not listen on the target port of a Service.
-//
-//guard:i8
 func (c *State) testTargetPort(deployment *world.Instance, service string, port corev1.ServicePort) {
 	pod := deployment.Template.Spec
 	reportNotServed := func(why string) {
@@ -86,8 +82,6 @@ func (c *State) testTargetPort(deployment *world.Instance, service string, port 
 }
 
 // tryToConnect asks for a check to run against the Pods of the candidate, without a delay. It returns the result so far.
-//
-//guard:i8
 func (c *State) tryToConnect(deployment *world.Instance, check v1alpha2.Check, ignoredFaults world.CheckFault) world.CheckResult {
 	check.InitialDelaySeconds = 0
 	check.SuccessThreshold = 1
@@ -104,8 +98,6 @@ func (c *State) tryToConnect(deployment *world.Instance, check v1alpha2.Check, i
 }
 
 // reportUnreachableChecks reports a fault for each check of this decision that needs an answer, and cannot reach the candidate.
-//
-//guard:i8
 func (c *State) reportUnreachableChecks() {
 	for _, run := range c.out.CheckRuns {
 		result := run.Result(c.in)

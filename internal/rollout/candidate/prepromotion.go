@@ -21,8 +21,6 @@ import (
 
 // readJobResults copies the state of the latest pre-promotion Job to the status, also if its candidate is gone.
 // It halts the candidate if one of its Jobs fails.
-//
-//guard:i20
 func (c *State) readJobResults() {
 	// A Job that does not exist yet will never run if its candidate is gone or halted.
 	c.PrePromotionJobs = slices.DeleteFunc(c.PrePromotionJobs, func(listed v1alpha2.PrePromotionJobStatus) bool {
@@ -74,8 +72,6 @@ func (c *State) readJobResults() {
 
 // repeatJob replaces a Job after its Pod was deleted or evicted. So the drain of a node costs no votes. The new Job starts
 // like the first one, only while the gate is open.
-//
-//guard:i20
 func (c *State) repeatJob(job *v1alpha2.PrePromotionJobStatus) {
 	runs := max(job.Job.Run, 1)
 	if runs == effect.MaxJobRuns || !c.AwaitsJob(job) {
@@ -133,8 +129,6 @@ func describeJobFailure(item *v1alpha2.PrePromotionJobStatus, job *world.Job) st
 }
 
 // failJob ends a Job without success. Logs can hold secrets, and events leave the cluster, so only the status gets the logs.
-//
-//guard:i20
 func (c *State) failJob(job *v1alpha2.PrePromotionJobStatus, state v1alpha2.JobState, why, logs string) {
 	if logs != "" {
 		logs = "Its last log lines: " + text.Clip(logs, 512)
@@ -167,8 +161,6 @@ func (c *State) OwnJobs() []v1alpha2.PrePromotionJobStatus {
 
 // nextJob returns the first Job of the spec that has not succeeded for the candidate, or nil. A reinstatement runs no Jobs,
 // because they succeeded before the promotion.
-//
-//guard:i20
 func (c *State) nextJob() *v1alpha2.PrePromotionJob {
 	if c.IsReinstating() {
 		return nil
@@ -195,8 +187,6 @@ func (c *State) JobRuns() bool {
 
 // UnfinishedJob returns a pre-promotion Job that runs or can still start, other than the Job with the name in except. The Job may be
 // that of an earlier candidate, or of a deleted Release with the same name.
-//
-//guard:i20
 func (c *State) UnfinishedJob(except string) *world.Job {
 	return world.Find(c.in.Jobs, func(job *world.Job) bool {
 		isOtherJob := job.PrePromotionJob != "" && !job.Foreign && job.Name != except
@@ -207,8 +197,6 @@ func (c *State) UnfinishedJob(except string) *world.Job {
 
 // runJobsIfPermitted runs the next Job of the candidate. permit is nil while the gate is closed for Jobs. After the last
 // pre-promotion Job, the candidate scales to full size immediately, so that its checks run only once more.
-//
-//guard:i20
 func (c *State) runJobsIfPermitted(permit *effect.VerifyGate) {
 	if permit == nil {
 		return
@@ -227,8 +215,6 @@ func (c *State) runJobsIfPermitted(permit *effect.VerifyGate) {
 //
 // A migration must not run twice, even if the operator crashes and the Job is deleted. So the start takes two decisions.
 // The first creates the Job suspended. The second stores the UID of that Job in the status, and then lets the Job run.
-//
-//guard:i20
 func (c *State) runPrePromotionJob(item *v1alpha2.PrePromotionJob, permit effect.Action) {
 	plan := c.planPrePromotionJob(item)
 	job := plan.NewJobStatus(&c.in.Release, 0)
@@ -281,8 +267,6 @@ func (c *State) planPrePromotionJob(job *v1alpha2.PrePromotionJob) effect.JobPla
 
 // ensureJobIsListed returns the entry of a Job in the status, and adds it if it is new. The first Job of a candidate
 // replaces the Jobs of an earlier digest.
-//
-//guard:i20
 func (c *State) ensureJobIsListed(item *v1alpha2.PrePromotionJob, job v1alpha2.JobStatus) *v1alpha2.PrePromotionJobStatus {
 	if c.OwnJobs() == nil {
 		c.PrePromotionJobs = nil
@@ -332,8 +316,6 @@ func (c *State) JobPhrase() string {
 }
 
 // WaitForJobs waits for the pre-promotion Jobs that have not succeeded for the candidate. It is nil if there are none.
-//
-//guard:i20
 func (c *State) WaitForJobs() *effect.Wait {
 	next := c.nextJob()
 	if next == nil {

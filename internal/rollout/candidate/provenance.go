@@ -18,8 +18,6 @@ const attestationReadDelay = time.Second
 
 // updateProvenance writes to the status what the attestations say about the candidate. It never removes a contributor,
 // so an author cannot become an approver by deleting an attestation.
-//
-//guard:i6
 func (c *State) updateProvenance() {
 	if !c.matchesSpec() {
 		return
@@ -41,8 +39,6 @@ func (c *State) updateProvenance() {
 // judgeCodeReviews says whether code reviews can replace the votes for the candidate. It returns nil if no rule accepts code reviews.
 // Package provenance judges the images and the manifests. The cases here are about everything else that differs from the
 // active revision.
-//
-//guard:i6
 func (c *State) judgeCodeReviews() *v1alpha2.CodeReviews {
 	if !slices.ContainsFunc(c.in.Policies, approval.Policy.AcceptsReviews) {
 		return nil
@@ -62,8 +58,6 @@ func (c *State) judgeCodeReviews() *v1alpha2.CodeReviews {
 }
 
 // describeUnseenChange describes a change that the reviewers may not have seen, or is empty.
-//
-//guard:i6
 func (c *State) describeUnseenChange() string {
 	active := c.serving.Active
 	git := c.in.FromGit(active, approval.TrustedForReviews(c.in.Policies))
@@ -76,8 +70,6 @@ func (c *State) describeUnseenChange() string {
 }
 
 // whyVotesAreRequired says why no code review is enough for the candidate, or is empty.
-//
-//guard:i6
 func (c *State) whyVotesAreRequired() string {
 	rejectedHashes := slices.Collect(maps.Values(c.in.Release.Status.Rejected))
 	isOtherRevision := func(hash string) bool { return hash != c.Status.RevisionHash }

@@ -24,8 +24,6 @@ const reinstateWindow = 24 * time.Hour
 const reinstateAttemptOffset = 1000
 
 // rememberRolledBackRevision stores the revision that a rollback replaced. People can reinstate it once for each promotion.
-//
-//guard:i1
 func (c *State) rememberRolledBackRevision(failed *v1alpha2.ActiveStatus, rollback *v1alpha2.SwitchStatus) {
 	c.RolledBack = &v1alpha2.RolledBackStatus{
 		RevisionStatus: failed.RevisionStatus,
@@ -40,8 +38,6 @@ func (c *State) rememberRolledBackRevision(failed *v1alpha2.ActiveStatus, rollba
 
 // IsReinstating reports whether the candidate is the revision that was rolled back, and a user has reinstated it. The
 // candidate then keeps its approved digest, and needs no votes.
-//
-//guard:i1
 func (c *State) IsReinstating() bool {
 	reinstatementIsRequested := c.RolledBack != nil && c.RolledBack.RequestedBy != ""
 	return reinstatementIsRequested && c.Status != nil && c.Status.Digest == c.RolledBack.Digest && c.Status.Halted == nil
@@ -50,8 +46,6 @@ func (c *State) IsReinstating() bool {
 // Each person has one vote on a Release, so their next vote replaces a veto.
 // forbidReinstatementIfVetoed stores a veto on the revision that was
 // rolled back. That revision can then return only as a new candidate.
-//
-//guard:i1
 func (c *State) forbidReinstatementIfVetoed() {
 	rolledBack := c.RolledBack
 	if !rolledBack.MayBeReinstated(c.in.Now) || c.traffic.IsSwitching() || !c.hasRejection() {
@@ -76,8 +70,6 @@ func (c *State) forbidReinstatementIfVetoed() {
 
 // reinstateIfRequested makes the revision that was rolled back the candidate again, if the reinstate annotation names it. The operator
 // then deploys and tests it like each candidate, but needs no votes. The reinstatement ends if its request no longer counts.
-//
-//guard:i1
 func (c *State) reinstateIfRequested() {
 	rolledBack := c.RolledBack
 	if rolledBack == nil || c.traffic.IsSwitching() {
@@ -124,8 +116,6 @@ func (c *State) reinstateIfRequested() {
 }
 
 // startReinstatement gives the candidate the identity of the revision that was rolled back.
-//
-//guard:i1
 func (c *State) startReinstatement(requester string) {
 	rolledBack := c.RolledBack
 	rolledBack.RequestedBy = requester
@@ -160,8 +150,6 @@ func (c *State) specHasJustReturned() bool {
 }
 
 // reinstateBlocker says why the operator cannot reinstate the revision. It is empty if the operator can.
-//
-//guard:i1
 func (c *State) reinstateBlocker(requester string) (blocker, advice string) {
 	rolledBack := c.RolledBack
 	portHashes := c.in.PortHashes(c.in.SpecServices())
@@ -186,8 +174,6 @@ func (c *State) reinstateBlocker(requester string) (blocker, advice string) {
 
 // ReinstatesWithOtherPorts reports whether a reinstatement would give a Service ports that the rolled-back revision did not have.
 // The operator does not compute the digest of a reinstatement again, so the digest would not show that change.
-//
-//guard:i1
 func (c *State) ReinstatesWithOtherPorts() bool {
 	return c.IsReinstating() && slices.ContainsFunc(c.in.Services, func(svc world.Service) bool {
 		return c.in.AwaitsPorts(&svc) && c.in.PortHashes(c.in.SpecServices())[svc.Name] != c.RolledBack.PortHashes[svc.Name]

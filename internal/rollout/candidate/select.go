@@ -32,8 +32,6 @@ import (
 //	10:00:12  green has the template  the next decision computes the digest, and people can vote
 //
 // Another write at 10:00:20 makes revision 6. The authors of a replaced candidate are always authors of the next one.
-//
-//guard:i1
 func (c *State) selectCandidate() {
 	// The person who wrote a spec with a fault is an author too, so this comes before the first return.
 	if c.Status != nil {
@@ -63,8 +61,6 @@ func (c *State) selectCandidate() {
 
 // selectRollbackTarget handles an apply of the previous revision, which requests a rollback. The candidate only stands for
 // that request. It gets no digest, because a rollback needs no votes.
-//
-//guard:i1
 func (c *State) selectRollbackTarget() {
 	if c.matchesSpec() {
 		return
@@ -75,8 +71,6 @@ func (c *State) selectRollbackTarget() {
 
 // replaceWithinApply handles a further write of the same apply. The new candidate gets the number of the replaced candidate,
 // because no digest has that number yet.
-//
-//guard:i1
 func (c *State) replaceWithinApply() {
 	c.revisionNumber-- // replaceCandidate counts it up again
 	c.replaceCandidate()
@@ -86,8 +80,6 @@ func (c *State) replaceWithinApply() {
 }
 
 // selectNewRevision makes the spec a candidate with the next number, and announces it.
-//
-//guard:i1
 func (c *State) selectNewRevision() {
 	hadNoCandidate := c.Status == nil
 	c.replaceCandidate()
@@ -180,8 +172,6 @@ func (c *State) noteStrandedServices() {
 
 // WaitsForRestOfApply reports whether the candidate still waits for more changes. One apply writes ConfigMaps, Secrets, Deployments
 // and the Release in any order. Each state in between would replace the previous Pods with a mix that no author intended.
-//
-//guard:i1
 func (c *State) WaitsForRestOfApply() bool {
 	if c.Status == nil || c.Status.Digest != "" || c.Status.Halted != nil {
 		return false

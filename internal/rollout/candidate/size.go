@@ -12,8 +12,6 @@ import (
 )
 
 // FullReplicas is the number of Pods with which a workload of the candidate is promoted. It is at least 1, because zero Pods pass no check.
-//
-//guard:i8
 func (c *State) FullReplicas(workload string) int32 { return max(c.in.Replicas(workload), 1) }
 
 // DesiredReplicas is the number of Pods that the candidate should have now. An approval can take days, so spec.previewReplicas
@@ -26,8 +24,6 @@ func (c *State) FullReplicas(workload string) int32 { return max(c.in.Replicas(w
 //	0                None      0          Full  10, and the checks run for the first time
 //
 // If a policy requires the approval before the start, the last row applies to each value of previewReplicas.
-//
-//guard:i1
 func (c *State) DesiredReplicas(workload string) int32 {
 	if c.WaitsForApprovalToStart() {
 		return 0
@@ -42,8 +38,6 @@ func (c *State) DesiredReplicas(workload string) int32 {
 // RequiredReplicas is the number of available Pods that the candidate needs to continue. A switch needs at least as many
 // as the active revision has. For example, if replicas has just dropped from 12 to 10, the switch waits until the active
 // revision is scaled down too.
-//
-//guard:i1
 func (c *State) RequiredReplicas(workload string) int32 {
 	needsFewerPods := c.serving.Replicas(workload) > c.in.Replicas(workload) // Its replicas have come with its template.
 	if c.Status.Size != v1alpha2.FullSize || needsFewerPods {
@@ -62,8 +56,6 @@ func (c *State) startsAsPreview() bool {
 }
 
 // chooseSize sets the size with which the candidate waits for its approval. See DesiredReplicas for an example.
-//
-//guard:i1
 func (c *State) chooseSize(environment world.Environment) {
 	cand := c.Status
 	// The Pods of the previous revision can already be those of the candidate. A rollback needs all of them.
@@ -89,8 +81,6 @@ func (c *State) chooseSize(environment world.Environment) {
 
 // growToFullSize gives the candidate its full size, and deployToIdleColor then scales its Deployment. The checks run again,
 // unless they have already passed on that many Pods.
-//
-//guard:i1
 func (c *State) growToFullSize() {
 	cand := c.Status
 	cand.Size = v1alpha2.FullSize

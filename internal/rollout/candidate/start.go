@@ -23,14 +23,10 @@ func (c *State) WaitsForApprovalToStart() bool {
 
 // NeedsPermitToStart reports whether only startPodsIfPermitted may give the candidate Pods. A reinstatement needs a permit under
 // each policy, because the operator has to store its AuditRecord before its Pods start.
-//
-//guard:i22
 func (c *State) NeedsPermitToStart() bool { return c.in.StartsAfterApproval() || c.IsReinstating() }
 
 // StopIfUnapproved stops a candidate for which the gate is closed, however it got its Pods. Stage serving scales them down, and stage
 // retention deletes the Jobs that the checks no longer list.
-//
-//guard:i21
 func StopIfUnapproved(c State, gateIsClosed bool) State {
 	if !gateIsClosed || c.traffic.IsSwitching() || c.serving.SpecIsRollbackTarget {
 		return c
@@ -63,8 +59,6 @@ func StopIfUnapproved(c State, gateIsClosed bool) State {
 }
 
 // resetToUnstarted returns the candidate to the state before its start: no Pods, no results and no deadline.
-//
-//guard:i21
 func (c *State) resetToUnstarted() {
 	cand := c.Status
 	hadStarted := cand.Size != "" && !c.WaitsForApprovalToStart()
@@ -82,8 +76,6 @@ func (c *State) resetToUnstarted() {
 
 // startPodsIfPermitted scales a candidate that needs a permit to start. Nothing else gives such a candidate Pods.
 // permit is nil while the gate is closed.
-//
-//guard:i21
 func (c *State) startPodsIfPermitted(permit *effect.VerifyGate) {
 	if !c.scalesWithPermit {
 		return
@@ -111,8 +103,6 @@ func (c *State) startPodsIfPermitted(permit *effect.VerifyGate) {
 }
 
 // mayStartEarlierTemplate reports whether a ReplicaSet of an earlier template may still have or want Pods. Kubernetes would scale it up.
-//
-//guard:i21
 func mayStartEarlierTemplate(deployment *world.Instance) bool {
 	hasEarlierPods := deployment.WantsExtraPods || deployment.Total != deployment.Updated
 	return !deployment.StatusIsCurrent || (deployment.Replicas == 0 && hasEarlierPods)

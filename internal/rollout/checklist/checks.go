@@ -45,8 +45,6 @@ func PodChecks(checks []v1alpha2.Check, environment world.Environment) []v1alpha
 
 // Targets are the ready Pods that run the newest template of a Deployment. If there are fewer than atLeast, it returns
 // no Pods, so that a check cannot pass on too few of them.
-//
-//guard:i8
 func Targets(check v1alpha2.Check, deployment *world.Instance, atLeast int32) (targets []world.CheckTarget) {
 	port := PortOf(check, deployment.Template.Spec)
 	for _, pod := range deployment.Pods {
@@ -103,8 +101,6 @@ func FromStatus(status *v1alpha2.ReleaseStatus, stage v1alpha2.CheckStage) List 
 
 // UpdateResults copies the latest results of a revision from the World to the list. It removes the entries of other revisions, and
 // of checks that are no longer declared. An entry stays when the operator restarts and has not repeated the check yet.
-//
-//guard:i8
 func (l *List) UpdateResults(in *world.World, stage v1alpha2.CheckStage, digest string, attempt int32, declared []v1alpha2.Check) {
 	*l = slices.DeleteFunc(*l, func(entry v1alpha2.CheckStatus) bool {
 		isDeclared := slices.ContainsFunc(declared, func(check v1alpha2.Check) bool { return check.Name == entry.Name })
@@ -123,8 +119,6 @@ func (l *List) UpdateResults(in *world.World, stage v1alpha2.CheckStage, digest 
 //	Failed  any                            Failed, because a failure is final
 //	Passed  Running, as with a new leader  Passed
 //	Passed  Failed, or without an answer   the new result
-//
-//guard:i8
 func (l *List) SetResult(result world.CheckResult) {
 	i := slices.IndexFunc(*l, func(entry v1alpha2.CheckStatus) bool { return entry.Name == result.Name })
 	if i >= 0 && result.Stage == v1alpha2.StagePrePromotion {

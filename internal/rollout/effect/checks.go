@@ -89,8 +89,6 @@ func (run CheckRun) Result(in *world.World) world.CheckResult {
 }
 
 // ChecksPassNow reports whether all runs of a stage pass now. The status can be older than the operator process.
-//
-//guard:i8
 func (o Output) ChecksPassNow(of v1alpha2.CheckStage) bool {
 	return !slices.ContainsFunc(o.CheckRuns, func(run CheckRun) bool {
 		return run.Stage == of && run.Result(o.in).State != v1alpha2.CheckPassed

@@ -24,8 +24,6 @@ func (o *Output) Scale(deployment *world.Instance, replicas int32, because strin
 }
 
 // ScaleTo gives the Release's Deployments in an environment a size, unless they have it.
-//
-//guard:i1
 func (o *Output) ScaleTo(environment world.Environment, size world.Size, because string) {
 	for _, deployment := range environment {
 		if replicas := size(deployment.Slot.Workload); deployment.IsManaged() && deployment.Replicas != replicas {
@@ -57,8 +55,6 @@ func (o *Output) EnsureConfigCopies(config []v1alpha2.ConfigSnapshot) bool {
 
 // NewApplyDeployment returns the write that deploys one workload to a color. A candidate, a rollback, a deleted Deployment and the
 // copy of adopted Pods all get their Deployment from here.
-//
-//guard:i1
 func NewApplyDeployment(in *world.World, r *revision.Revision, hash string, into *world.Instance, size world.Size) ApplyDeployment {
 	workload := r.Render(r.Workload(into.Slot.Workload))
 	metadata := in.MetadataFor(workload.Name)
@@ -77,8 +73,6 @@ func NewApplyDeployment(in *world.World, r *revision.Revision, hash string, into
 }
 
 // EnsureRevisionIsStored creates the ControllerRevision of a revision if it is missing, and reports whether it exists.
-//
-//guard:i1
 func (o *Output) EnsureRevisionIsStored(r *revision.Stored, label string) (exists bool) {
 	have := o.in.RevisionObject(r.Digest)
 	if have != nil && have.Invalid {

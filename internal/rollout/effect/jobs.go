@@ -105,8 +105,6 @@ func (plan JobPlan) NewJobStatus(rel *v1alpha2.Release, number int32) v1alpha2.J
 
 // NextJobWrite returns the next write that starts the Job in run, and puts its UID there before the Job can run. Instead of a
 // write, it returns a problem if a user has to fix something first.
-//
-//guard:i20
 func (o *Output) NextJobWrite(plan JobPlan, run *v1alpha2.JobStatus) (write Action, problem string) {
 	job := o.in.JobNamed(run.Name)
 	problem = o.serviceForJobPods(plan.CreateJob)
@@ -152,8 +150,6 @@ func setResult(check *v1alpha2.CheckStatus, state v1alpha2.CheckState, message s
 }
 
 // RunCheck advances a Job check, before or after the switch, and writes its result to check.
-//
-//guard:i8
 func (o *Output) RunCheck(plan JobPlan, check *v1alpha2.CheckStatus) {
 	setResult(check, v1alpha2.CheckRunning, plan.WaitingFor)
 	if check.Job == nil {
@@ -176,8 +172,6 @@ func (o *Output) RunCheck(plan JobPlan, check *v1alpha2.CheckStatus) {
 
 // RepeatCheck begins another run of a check if possible. why says what was wrong with the run before, and is empty
 // for the first run.
-//
-//guard:i8
 func (o *Output) RepeatCheck(plan JobPlan, check *v1alpha2.CheckStatus, why string) {
 	number := int32(1)
 	if check.Job != nil {
@@ -199,8 +193,6 @@ func (o *Output) RepeatCheck(plan JobPlan, check *v1alpha2.CheckStatus, why stri
 
 // launchCheck creates or resumes the Job of a check. That write comes last, because a revision with a fix must still
 // start if the API server rejects the Job.
-//
-//guard:i8
 func (o *Output) launchCheck(plan JobPlan, check *v1alpha2.CheckStatus) {
 	setResult(check, v1alpha2.CheckRunning, plan.WaitingFor)
 	if plan.WaitingFor != "" {
@@ -222,8 +214,6 @@ func (o *Output) launchCheck(plan JobPlan, check *v1alpha2.CheckStatus) {
 // readCheck writes the result of a Job to check. Only the test itself can fail: its container ends with an error, or runs
 // for too long. The operator repeats a Job that could not start, or that Kubernetes disturbed. Before the switch, a
 // result counts only while all tested Pods still exist.
-//
-//guard:i11
 func (o *Output) readCheck(plan JobPlan, job *world.Job, check *v1alpha2.CheckStatus) {
 	check.Job.UID = job.UID
 	check.Job.Trouble = cmp.Or(text.Clip(job.Trouble, 384), check.Job.Trouble)

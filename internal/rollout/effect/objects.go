@@ -73,8 +73,6 @@ func InstanceRef(instance *world.Instance) Ref {
 }
 
 // DeleteInstance deletes a Deployment or CronJob with its Jobs and Pods, unless it has changed since it was read.
-//
-//guard:i19
 func DeleteInstance(instance *world.Instance, because string) Delete {
 	ref := InstanceRef(instance)
 	ref.ResourceVersion = instance.ResourceVersion

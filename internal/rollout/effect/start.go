@@ -36,8 +36,6 @@ func FindVerifyGate(actions []Action) *VerifyGate {
 func (d Decision) StartsCode() bool { return FindVerifyGate(d.Actions) != nil }
 
 // GateReason returns how the gate is opened for the promotion or the start in a Decision. It is empty if there is neither.
-//
-//guard:i21
 func (d Decision) GateReason() v1alpha2.SwitchReason {
 	if d.Promotes() {
 		return d.Status.Switch.Reason

@@ -29,8 +29,6 @@ const (
 //
 // For example, Service shop is replaced at 10:05, 10:40 and 11:10. The ID has the name and the hour, so the chain gets two
 // records.
-//
-//guard:i22
 func (t *tracker) enqueueUnlessRepeated(kind record.Type, id, user string, details record.Details) {
 	r := t.newRecord(kind, fmt.Sprint(kind, "/", id))
 	r.Details = &details
@@ -40,8 +38,6 @@ func (t *tracker) enqueueUnlessRepeated(kind record.Type, id, user string, detai
 
 // enqueueWithinLimits adds a record with Details, unless it repeats one. If the status has no space for it, one record with Overflow
 // stands for all further events of its type.
-//
-//guard:i22
 func (t *tracker) enqueueWithinLimits(r record.Record) {
 	if !t.hasRecord(r.ID) && !t.hasRoomFor(r) {
 		firstID := r.ID // if this record alone is too large
@@ -68,8 +64,6 @@ func (t *tracker) hasRoomFor(r record.Record) bool {
 }
 
 // hasRecord reports whether a record with this ID waits in the status, or was stored recently.
-//
-//guard:i22
 func (t *tracker) hasRecord(id string) bool {
 	return slices.Contains(t.in.Audit.Stored, id) || slices.ContainsFunc(t.waiting, func(r record.Record) bool { return r.ID == id })
 }
@@ -114,8 +108,6 @@ func (t *tracker) enqueueVetoes() {
 // enqueueAbandonment adds a record if this decision ends a candidate without a promotion, and a non-author has voted on it. The
 // annotations still have those votes: people can vote on the next digest only after this decision is in the status, and the
 // operator removes obsolete votes only then.
-//
-//guard:i22
 func (t *tracker) enqueueAbandonment() {
 	cand := t.before.Candidate
 	if cand == nil || cand.Digest == "" || !t.endsCandidate() || t.wasPromoted(cand.Digest) {
@@ -180,8 +172,6 @@ func (t *tracker) enqueueRotations(actions []effect.Action) {
 
 // enqueueJoinedServices adds records for the Services that the operator protects from this decision on, although no promotion has
 // approved them. The record of a switch already covers the Services of its revision.
-//
-//guard:i22
 func (t *tracker) enqueueJoinedServices() {
 	known := sets.KeySet(t.before.Active.PromotedPorts())
 	if sw := t.before.Switch; sw.IsPatchingServices() {
@@ -230,8 +220,6 @@ func (t *tracker) enqueueLostServices() {
 }
 
 // enqueueEndOfObservation adds a record if a person has ended the observation. That happens once for each promotion, so it needs no limit.
-//
-//guard:i22
 func (t *tracker) enqueueEndOfObservation() {
 	active := t.after.Active
 	if active == nil || active.EndedBy == "" || (t.before.Active != nil && t.before.Active.EndedBy != "") {

@@ -21,8 +21,6 @@ import (
 
 // collectEvidence returns who wrote, tested and approved the candidate. A reinstatement has no evidence, because the record of the
 // earlier promotion has it.
-//
-//guard:i22
 func (t *tracker) collectEvidence(reason v1alpha2.SwitchReason, breakGlassID string) (*record.Evidence, error) {
 	if reason == v1alpha2.SwitchReinstate {
 		return nil, nil
@@ -84,8 +82,6 @@ func (t *tracker) collectEvidence(reason v1alpha2.SwitchReason, breakGlassID str
 
 // validVotes returns the valid votes on a candidate, and never nil. It omits a rejection with a retired key, because auditors
 // could not verify it.
-//
-//guard:i22
 func (t *tracker) validVotes(cand *v1alpha2.CandidateStatus) []record.Vote {
 	votes := []record.Vote{}
 	for _, vote := range t.in.ValidVotes(cand) {
@@ -106,8 +102,6 @@ func (t *tracker) validVotes(cand *v1alpha2.CandidateStatus) []record.Vote {
 }
 
 // authorsAndContributors returns the sorted names of all known people who changed the objects or wrote the code of a candidate.
-//
-//guard:i22
 func authorsAndContributors(cand *v1alpha2.CandidateStatus) []string {
 	names := slices.Clone(cand.Authors)
 	for _, contributor := range cand.Contributors {
@@ -159,8 +153,6 @@ func withoutPeople(policy approval.Policy) approval.Policy {
 }
 
 // HasOutdatedPolicies reports whether a record has other policies in its evidence than these.
-//
-//guard:i22
 func HasOutdatedPolicies(r *record.Record, policies []approval.Policy) bool {
 	evidence := r.Switch.Evidence
 	isUnchanged := func(inRecord, current approval.Policy) bool {
@@ -194,8 +186,6 @@ func (t *tracker) addResults(evidence *record.Evidence) {
 
 // addPreconditions adds the answers that the gate has just judged. The status has neither their time nor their hash, because
 // these change with each request.
-//
-//guard:i23
 func (t *tracker) addPreconditions(evidence *record.Evidence) {
 	for _, entry := range t.after.Preconditions {
 		recorded := record.Precondition{Name: entry.Name, State: v1alpha2.CheckInconclusive}

@@ -35,22 +35,16 @@ func firstEpoch(sw *v1alpha2.SwitchStatus) int64 {
 }
 
 // isPromotionInProgress reports whether a switch is a promotion that still has to patch Services. It is false for nil.
-//
-//guard:i22
 func isPromotionInProgress(sw *v1alpha2.SwitchStatus) bool {
 	return sw.IsPatchingServices() && sw.Reason.Promotes()
 }
 
 // beginsSwitch reports whether this decision begins a new switch.
-//
-//guard:i22
 func (t *tracker) beginsSwitch() bool {
 	return t.after.Switch != nil && firstEpoch(t.after.Switch) != firstEpoch(t.before.Switch)
 }
 
 // enqueueRollbackOrRestore adds the record of a rollback or a restore that begins with this decision.
-//
-//guard:i22
 func (t *tracker) enqueueRollbackOrRestore() {
 	if !t.beginsSwitch() {
 		return
@@ -98,8 +92,6 @@ func (t *tracker) switchRecord(sw *v1alpha2.SwitchStatus) record.Record {
 //
 // For example, revision A is active, and the promotion of B has moved one of two Services when a rollback begins. The chain already
 // has the switch from A to B. So the record of the rollback says from B to A, although B never was the active revision.
-//
-//guard:i22
 func (t *tracker) digestAfterLastSwitch() string {
 	if sw := t.before.Switch; sw.IsPatchingServices() && !t.cancelsPromotion() {
 		return sw.To.Digest
@@ -108,8 +100,6 @@ func (t *tracker) digestAfterLastSwitch() string {
 }
 
 // cancelsPromotion reports whether this decision ends a promotion that has moved no traffic.
-//
-//guard:i22
 func (t *tracker) cancelsPromotion() bool {
 	promotion := t.before.Switch
 	if !isPromotionInProgress(promotion) {
@@ -143,8 +133,6 @@ func (t *tracker) cancellationRecord() record.Record {
 }
 
 // startNeedsRecord reports whether the actions start code without votes, a new workload, or the first pre-promotion Job of a revision.
-//
-//guard:i22
 func (t *tracker) startNeedsRecord(start *effect.VerifyGate, actions []effect.Action) bool {
 	startsWorkload := func(action effect.Action) bool {
 		write, isInPlace := action.(effect.ApplyInPlace)

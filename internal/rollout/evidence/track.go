@@ -57,8 +57,6 @@ func (s Stored) Missing(status *v1alpha2.ReleaseStatus) (missing []record.Record
 }
 
 // Audit returns the fields of world.Audit that follow from the stored records.
-//
-//guard:i22
 func (s Stored) Audit(rel *v1alpha2.Release) world.Audit {
 	missing, _ := s.Missing(&rel.Status)
 	audit := world.Audit{Stored: s, HasBacklog: len(missing) > 0}
@@ -82,8 +80,6 @@ type tracker struct {
 }
 
 // Track returns the decision with its records. The verifier is the one that has verified the signatures of the World.
-//
-//guard:i22
 func Track(in *world.World, decision effect.Decision, verifier *receipt.Verifier) effect.Decision {
 	t := tracker{in: in, before: &in.Release.Status, after: &decision.Status, verifier: verifier}
 	t.updateGateTime()
@@ -113,8 +109,6 @@ func Track(in *world.World, decision effect.Decision, verifier *receipt.Verifier
 
 // ForceDeletion returns the actions that end a deleted Release without its cleanup: store its last records, and remove its finalizer.
 // The World needs only the Release, People and Audit.
-//
-//guard:i22
 func ForceDeletion(in *world.World) []effect.Action {
 	t := tracker{in: in, before: &in.Release.Status, after: &in.Release.Status}
 	t.waiting, _ = Stored(in.Audit.Stored).Missing(t.before)
@@ -131,8 +125,6 @@ const noAction = -1
 
 // requiredRecord returns the record of a promotion, a start or a deletion, and the position of the first action that has to wait for it.
 // The position is noAction if no action waits. An error says why the record is incomplete.
-//
-//guard:i22
 func (t *tracker) requiredRecord(actions []effect.Action) (r record.Record, position int, err error) {
 	start := effect.FindVerifyGate(actions)
 	switch {

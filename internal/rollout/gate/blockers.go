@@ -22,8 +22,6 @@ import (
 //
 //	with previewReplicas 2  the Pods of green, the checks, 1 approval from qa, step migrate, the candidate to scale up
 //	with previewReplicas 0  1 approval from qa, step migrate, the Pods of green, the checks
-//
-//guard:i1
 func (g *State) Blockers() []*effect.Wait {
 	switch {
 	case g.candidate.Status == nil:
@@ -49,8 +47,6 @@ func (g *State) Blockers() []*effect.Wait {
 }
 
 // waitsOnlyForJobsOrSize reports whether the candidate is tested and allowed. It assumes that the operator may change the idle color.
-//
-//guard:i1
 func (g *State) waitsOnlyForJobsOrSize() bool {
 	return g.PromotionReason() != "" && g.waitForPreparation() == nil && len(g.waitsForTests()) == 0 && len(g.waitsForPermission()) == 0
 }
@@ -93,8 +89,6 @@ func (g *State) waitForResume() *effect.Wait {
 }
 
 // waitForPreparation is nil when everything exists that people approve.
-//
-//guard:i1
 func (g *State) waitForPreparation() *effect.Wait {
 	cand := g.candidate.Status
 	switch {
@@ -111,8 +105,6 @@ func (g *State) waitForPreparation() *effect.Wait {
 }
 
 // waitForListedJobs is no fault, because Helm creates a post-upgrade hook only when the Release reports that it is ready.
-//
-//guard:i20
 func (g *State) waitForListedJobs() *effect.Wait {
 	for _, use := range g.in.Spec.Written.HookUses() {
 		if _, hasArrived := g.in.Spec.Hooks[use.JobRef.Name]; !hasArrived && !use.JobRef.Optional && !g.candidate.IsReinstating() {
@@ -132,8 +124,6 @@ func (g *State) waitForDeployment() *effect.Wait {
 }
 
 // waitsForTests is empty when the Pods of the candidate have passed their checks, and could take the traffic.
-//
-//guard:i1
 func (g *State) waitsForTests() []*effect.Wait {
 	cand := g.candidate.Status
 	hasPods := g.candidateIsPrepared() && g.in.NewestEnvironment(cand.Color).IsComplete(g.candidate.RequiredReplicas)
@@ -174,13 +164,10 @@ func (g *State) waitForPods() *effect.Wait {
 }
 
 // waitForOwnPods is nil if each Pod in the color of the candidate runs what people approve.
-//
-//guard:i1
 func (g *State) waitForOwnPods() *effect.Wait {
 	return cmp.Or(g.candidate.WaitForApprovedImages(), effect.WaitForOutdatedPod(g.in.NewestEnvironment(g.candidate.Status.Color)))
 }
 
-//guard:i8
 func (g *State) waitForChecks() *effect.Wait {
 	if g.candidate.Status.TestTime != nil && g.candidate.PassesChecks() {
 		return nil
@@ -201,8 +188,6 @@ func (g *State) waitForResults() *effect.Wait {
 }
 
 // waitForRouting is nil if the operator can switch the Services now, and roll back afterward.
-//
-//guard:i1
 func (g *State) waitForRouting() *effect.Wait {
 	cand := g.candidate.Status
 	otherColor := cand.Color.Other()
@@ -225,8 +210,6 @@ func (g *State) waitForRouting() *effect.Wait {
 }
 
 // waitForFullSize is for a candidate with spec.previewReplicas. Any other candidate gets its full size with its Pods.
-//
-//guard:i1
 func (g *State) waitForFullSize() *effect.Wait {
 	size := g.candidate.Status.Size
 	getsSizeWithPods := g.candidate.WaitsForApprovalToStart() || (size == "" && !g.candidateIsPrepared())

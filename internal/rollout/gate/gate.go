@@ -131,8 +131,6 @@ func CountVotes(in *world.World, services traffic.State, active serving.State, c
 // A rejection names only a digest, and its candidate can be replaced. rejectedRevisions returns the revision hash for each digest
 // that still has a rejection, until the next promotion. It reads the candidate of the stored status, because this decision may
 // have replaced that candidate.
-//
-//guard:i6
 func (g *State) rejectedRevisions() (hashByDigest map[string]string) {
 	// A reinstatement does not count as a promotion here, because an author could roll back and reinstate to clear the list.
 	completed := g.traffic.CompletedSwitch
@@ -249,8 +247,6 @@ func (g *State) judgeBreakGlass(cand *v1alpha2.CandidateStatus) {
 //
 // After a use of break-glass, approvals wait until it has been reviewed. Another use of break-glass does not wait.
 // Only a veto blocks a reinstatement.
-//
-//guard:i1
 func (g *State) PromotionReason() v1alpha2.SwitchReason {
 	switch {
 	case g.candidate.IsReinstating():
@@ -267,8 +263,6 @@ func (g *State) PromotionReason() v1alpha2.SwitchReason {
 
 // awaitsBreakGlassReview reports whether approvals wait for the review of a use of break-glass. A use for the candidate itself
 // does not count. Otherwise, people could not approve the switch after break-glass has started the pre-promotion Jobs.
-//
-//guard:i1
 func (g *State) awaitsBreakGlassReview() bool {
 	cand := g.candidate.Status
 	isForOtherRevision := func(review v1alpha2.PendingReview) bool { return cand == nil || review.Digest != cand.Digest }
@@ -276,8 +270,6 @@ func (g *State) awaitsBreakGlassReview() bool {
 }
 
 // hasRoomForReview reports whether the status can hold the pending review of the valid break-glass request.
-//
-//guard:i1
 func (g *State) hasRoomForReview() bool {
 	pending := g.traffic.PendingReviews
 	isForThisRequest := func(review v1alpha2.PendingReview) bool { return review.ID == g.BreakGlass.ID }
@@ -285,8 +277,6 @@ func (g *State) hasRoomForReview() bool {
 }
 
 // ValidUntil is when the requested promotion or the one in progress expires, if nothing else changes. Zero means never.
-//
-//guard:i7
 func (g *State) ValidUntil() time.Time {
 	if g.SwitchRequest != nil {
 		return g.openUntil(g.SwitchRequest.Reason)
@@ -296,8 +286,6 @@ func (g *State) ValidUntil() time.Time {
 }
 
 // openUntil is when the votes, the request to reinstate or the break-glass expire. Zero means never.
-//
-//guard:i7
 func (g *State) openUntil(reason v1alpha2.SwitchReason) time.Time {
 	rolledBack := g.candidate.RolledBack
 	switch {

@@ -15,8 +15,6 @@ import (
 )
 
 // waitsForPermission is empty when people and policies allow the promotion, and the operator can prove that.
-//
-//guard:i1
 func (g *State) waitsForPermission() (waits []*effect.Wait) {
 	if g.PromotionReason() == "" {
 		waits = g.waitsForPolicies()
@@ -34,8 +32,6 @@ func (g *State) waitsForPermission() (waits []*effect.Wait) {
 }
 
 // waitsForPolicies says why PromotionReason is empty. It always returns a wait.
-//
-//guard:i1
 func (g *State) waitsForPolicies() (waits []*effect.Wait) {
 	verdict := g.Verdict
 	if cand := g.candidate.Status; cand.Digest == "" {

@@ -31,8 +31,6 @@ import (
 
 // askPreconditions declares the runs of the preconditions, and lists their answers for the status. It returns when the yes of each
 // precondition expires.
-//
-//guard:i23
 func (g *State) askPreconditions() (metUntil map[string]time.Time) {
 	names := approval.Preconditions(g.in.Policies)
 	if len(names) == 0 || !g.candidateNeedsPreconditions() {
@@ -67,8 +65,6 @@ func (g *State) candidateNeedsPreconditions() bool {
 
 // An attestation can add a ticket to the same digest, and the platform team can edit the CheckTemplate. The version of the run covers
 // both, so that an answer to the earlier question does not count.
-//
-//guard:i23
 func newPreconditionRun(template *v1alpha2.CheckTemplate, subject apirequest.AskedRevision) effect.CheckRun {
 	run := effect.CheckRun{Stage: effect.StagePrecondition, Digest: subject.Digest, Check: template.AsPrecondition(), Subject: subject}
 	question, _ := json.Marshal([]any{run.Check, subject}) // these values always have an encoding
@@ -78,8 +74,6 @@ func newPreconditionRun(template *v1alpha2.CheckTemplate, subject apirequest.Ask
 }
 
 // readAnswer returns the entry of a precondition for the status, and when its yes expires. That time is zero without a yes.
-//
-//guard:i23
 func (g *State) readAnswer(run effect.CheckRun) (entry v1alpha2.PreconditionStatus, metUntil time.Time) {
 	result := run.Result(g.in)
 	answer := result.Answer
@@ -126,8 +120,6 @@ func (g *State) storedPrecondition(entry v1alpha2.PreconditionStatus) *v1alpha2.
 }
 
 // addPreconditionToStatus keeps the time of an entry that has not changed, so that the same answer needs no write.
-//
-//guard:i13
 func (g *State) addPreconditionToStatus(entry v1alpha2.PreconditionStatus) {
 	entry.Time = g.in.Timestamp()
 	if stored := g.storedPrecondition(entry); stored != nil && stored.Describe() == entry.Describe() {
@@ -142,8 +134,6 @@ func (g *State) UnmetPrecondition() *v1alpha2.PreconditionStatus {
 }
 
 // awaitsOnlyRepeatedYes reports whether the gate would be open, if this process had received the answers that the status has.
-//
-//guard:i21
 func (g *State) awaitsOnlyRepeatedYes() bool {
 	allSaidYes := len(g.preconditions) > 0 && g.UnmetPrecondition() == nil
 	return g.Verdict.Reason == v1alpha2.ReasonPreconditionNotMet && allSaidYes && !g.awaitsBreakGlassReview()

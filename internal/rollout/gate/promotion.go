@@ -20,8 +20,6 @@ import (
 )
 
 // PromoteIfOpen requests a switch to the candidate if there is no blocker. cand is the candidate after it has used its permits.
-//
-//guard:i1
 func PromoteIfOpen(g State, cand candidate.State) State {
 	g.candidate = cand
 	if !cand.MayChangeIdleColor() || len(g.Blockers()) > 0 {
@@ -36,8 +34,6 @@ func PromoteIfOpen(g State, cand candidate.State) State {
 }
 
 // needsOnlyScaleUp reports whether the candidate can be promoted as soon as it has its full size.
-//
-//guard:i1
 func (g *State) needsOnlyScaleUp() bool {
 	if !g.candidate.MayChangeIdleColor() || g.candidate.Status.Size == v1alpha2.FullSize {
 		return false
@@ -46,8 +42,6 @@ func (g *State) needsOnlyScaleUp() bool {
 }
 
 // candidateIsPrepared reports whether the digest of the candidate covers the current spec and its Deployment.
-//
-//guard:i1
 func (g *State) candidateIsPrepared() bool {
 	cand := g.candidate.Status
 	digestIsCurrent := cand.Digest != "" && cand.RevisionHash == g.in.RevisionHash
@@ -58,8 +52,6 @@ func (g *State) candidateIsPrepared() bool {
 }
 
 // awaitsAttestations reports whether approvals have to wait, because an unread attestation could name an approver as an author.
-//
-//guard:i6
 func (g *State) awaitsAttestations() bool { return g.in.Attestations.Unread > 0 && !g.bypassesVotes() }
 
 // AwaitsImageDigests reports whether an unresolved tag blocks the candidate. Break-glass gets only a warning.
@@ -68,8 +60,6 @@ func (g *State) AwaitsImageDigests() bool {
 }
 
 // bypassesVotes reports whether break-glass or a reinstatement allows the promotion.
-//
-//guard:i1
 func (g *State) bypassesVotes() bool {
 	reason := g.PromotionReason()
 	return reason == v1alpha2.SwitchBreakGlass || reason == v1alpha2.SwitchReinstate
@@ -78,8 +68,6 @@ func (g *State) bypassesVotes() bool {
 // awaitsAuditRecords reports whether the operator cannot store the AuditRecord of a promotion now. The earlier records of the
 // Release have to be stored first. If the cluster has no capacity for more AuditRecords, break-glass and a reinstatement still
 // work.
-//
-//guard:i22
 func (g *State) awaitsAuditRecords() bool {
 	if g.in.Audit.HasBacklog {
 		return true
@@ -97,8 +85,6 @@ func (g *State) waitForAuditRecords() *effect.Wait {
 
 // newPromotion returns the request for the switch to the candidate. It has everything that the operator needs to observe
 // the revision, and to roll back to it later.
-//
-//guard:i1
 func (g *State) newPromotion() *effect.SwitchRequest {
 	cand := g.candidate.Status
 	target := g.in.StoredRevision(cand.Digest).Status()
@@ -138,8 +124,6 @@ func (g *State) newPromotion() *effect.SwitchRequest {
 
 // addRoutes gives the target of a promotion its Services. The switch also moves those that the spec no longer lists, unless their team
 // has Pods for them. They lose their protection only if the approved revision shows that, which a reinstated one may not.
-//
-//guard:i1
 func (g *State) addRoutes(target *v1alpha2.RevisionStatus) {
 	active := g.serving.Active
 	stillProtected := active.PromotedPorts()

@@ -15,8 +15,6 @@ import (
 // IsClosedForPods reports whether the candidate starts after its approval, and must not run now. It ignores the
 // self-test, because a new leader has not run it yet. Otherwise, each restart of the operator would stop approved Pods. For the
 // same reason, it does not wait until that leader has reevaluated the preconditions.
-//
-//guard:i21
 func IsClosedForPods(in *world.World, services traffic.State, active serving.State, cand candidate.State) bool {
 	if cand.Status == nil || !in.StartsAfterApproval() {
 		return false
@@ -25,14 +23,11 @@ func IsClosedForPods(in *world.World, services traffic.State, active serving.Sta
 	return g.isClosedForRunningCode()
 }
 
-//guard:i21
 func (g *State) isClosedForRunningCode() bool {
 	return g.candidate.Status != nil && g.PromotionReason() == "" && !g.awaitsOnlyRepeatedYes()
 }
 
 // inPlacePermit returns the Verification for the new workloads that start before the switch. It is nil if they have to wait.
-//
-//guard:i22
 func (g *State) inPlacePermit() *effect.VerifyGate {
 	if !g.MayStart() || g.awaitsAuditRecords() {
 		return nil
@@ -54,8 +49,6 @@ func (g *State) Permits() candidate.Permits {
 
 // MayStart reports whether the gate is open for a start: of a pre-promotion Job, or of Pods that wait for the approval.
 // The action from Verification has to precede the action that starts them.
-//
-//guard:i21
 func (g *State) MayStart() bool {
 	if !g.candidate.MayChangeIdleColor() || g.waitForPreparation() != nil || g.awaitsAttestations() {
 		return false
@@ -69,8 +62,6 @@ func (g *State) MayStart() bool {
 }
 
 // Verification returns the action that makes the operator confirm a start like a promotion. Call it only if MayStart is true.
-//
-//guard:i21
 func (g *State) Verification() effect.VerifyGate {
 	reason := g.PromotionReason()
 	verify := effect.VerifyGate{
@@ -86,8 +77,6 @@ func (g *State) Verification() effect.VerifyGate {
 }
 
 // podPermit returns the Verification for the Pods of a candidate that starts after its approval. It is nil if they have to wait.
-//
-//guard:i21
 func (g *State) podPermit() *effect.VerifyGate {
 	if !g.candidate.NeedsPermitToStart() || !g.MayStart() || !g.candidate.JobsDone() {
 		return nil

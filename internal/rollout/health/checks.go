@@ -25,7 +25,6 @@ type Check struct {
 	IsFresh bool
 }
 
-//guard:i11
 func (a *assessor) addCheck(check Check, ofOtherRevision []Check) {
 	result := check.Result
 	isBlocked := result.Unreachable == world.Unreachable
@@ -53,8 +52,6 @@ func (c Check) connects() bool { return c.Result.Unreachable&^world.NoAnswer == 
 // compareConnections reports whether a rejected or closed connection is the Pod's fault: the other revision has accepted connections for
 // a whole round of the check. A firewall or a service mesh would affect both. With nothing to compare, only "connection refused" from an
 // active Pod counts.
-//
-//guard:i11
 func (a *assessor) compareConnections(check Check, ofOtherRevision []Check) (isFaultOfPod bool) {
 	isFaultOfPod = check.Result.Unreachable == world.Refused && check.Result.Stage == v1alpha2.StagePostPromotion
 	round := world.Seconds(check.Spec.PeriodSeconds + check.Spec.TimeoutSeconds)
@@ -78,7 +75,6 @@ func (a *assessor) compareConnections(check Check, ofOtherRevision []Check) (isF
 	return isFaultOfPod
 }
 
-//guard:i11
 func (c Check) failure(now time.Time) Failure {
 	failure := Failure{
 		Cause: fmt.Sprintf("Check %s failed: %s", c.Result.Name, text.Clip(c.Result.Message, 512)),

@@ -56,8 +56,6 @@ type Verdict struct {
 }
 
 // TrackPrevious records when the previous revision begins to fail, and when it recovers.
-//
-//guard:i11
 func TrackPrevious(in *world.World, record v1alpha2.HealthRecord, previous Assessment) v1alpha2.HealthRecord {
 	switch {
 	case len(previous.Failures) > 0:
@@ -72,8 +70,6 @@ func TrackPrevious(in *world.World, record v1alpha2.HealthRecord, previous Asses
 
 // Decide says what to do about the failures of the active revision. previous includes the fresh probes, which have to run for as long
 // as the Action is not Continue. status.Health comes from TrackPrevious.
-//
-//guard:i11
 func Decide(in *world.World, status *v1alpha2.ActiveStatus, active, previous Assessment) Verdict {
 	v := Verdict{Record: status.Health}
 	charged := v.excuseSharedFailures(in, active.Failures)
@@ -100,8 +96,6 @@ func Decide(in *world.World, status *v1alpha2.ActiveStatus, active, previous Ass
 }
 
 // excuseSharedFailures is rule f. It returns the failures that remain.
-//
-//guard:i11
 func (v *Verdict) excuseSharedFailures(in *world.World, failures []Failure) (charged []Failure) {
 	record := &v.Record
 	for _, failure := range failures {
@@ -131,8 +125,6 @@ func (v *Verdict) excuseSharedFailures(in *world.World, failures []Failure) (cha
 }
 
 // accumulate is rule e. It returns the worst failure once the revision has failed, or nil. A check has its own threshold.
-//
-//guard:i11
 func (v *Verdict) accumulate(in *world.World, status *v1alpha2.ActiveStatus, charged []Failure) *Failure {
 	if len(charged) == 0 {
 		wasShared := v.Record.PreviousFailureTime != nil
@@ -160,8 +152,6 @@ func (v *Verdict) accumulate(in *world.World, status *v1alpha2.ActiveStatus, cha
 }
 
 // isKnownToBeWorse is rule g. A revision that partly works is never worse than one that fails totally.
-//
-//guard:i11
 func isKnownToBeWorse(record v1alpha2.HealthRecord, previous Assessment, active Extent) bool {
 	if record.PreviousFailureTime == nil {
 		return false

@@ -88,8 +88,6 @@ type Failure struct {
 }
 
 // Assess judges a revision. The checks of the other revision show whether the operator's network works.
-//
-//guard:i11
 func Assess(in *world.World, revision, other Revision) Assessment {
 	a := assessor{in: in, Limits: revision.Limits}
 	if revision.IsStopped {

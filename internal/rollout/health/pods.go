@@ -38,7 +38,6 @@ type Workload struct {
 	IsExcused bool
 }
 
-//guard:i11
 func (a *assessor) addWorkload(w Workload) {
 	var failure *Failure
 	var hasWorkingPod, hasWorkingNewPod, hasOldPod, canStillFail bool
@@ -85,8 +84,6 @@ func later(x, y *Failure) *Failure {
 }
 
 // assessPod returns nil unless the Pod is failing.
-//
-//guard:i11
 func (a *assessor) assessPod(w Workload, pod world.Pod) (failure *Failure) {
 	for _, fault := range pod.Faults {
 		failure = later(failure, a.assessFault(w, fault))
@@ -103,8 +100,6 @@ func (a *assessor) assessPod(w Workload, pod world.Pod) (failure *Failure) {
 }
 
 // assessFault returns nil if a fault is over or tolerated.
-//
-//guard:i11
 func (a *assessor) assessFault(w Workload, fault world.Fault) *Failure {
 	failure := &Failure{Cause: fault.Cause, Fault: &fault, Time: a.in.Now}
 	if !fault.ExitTime.IsZero() {
@@ -136,7 +131,6 @@ func (a *assessor) assessFault(w Workload, fault world.Fault) *Failure {
 	return failure
 }
 
-//guard:i11
 func (a *assessor) assessMissingPods(w Workload) *Failure {
 	isOverdue := a.expireAt(a.in.DeadlineAfter(a.SwitchTime, a.ProgressDeadlineSeconds))
 	if !isOverdue {
@@ -154,8 +148,6 @@ func (a *assessor) missedDeadline(what, why string) *Failure {
 }
 
 // cannotCreatePods reports whether the Deployment or its Pods are rejected for anything but a quota.
-//
-//guard:i11
 func (w Workload) cannotCreatePods() bool {
 	isRejected := w.Trouble != "" && !w.OverQuota && len(w.CurrentPods()) == 0
 	return w.AwaitsContent || isRejected
@@ -163,8 +155,6 @@ func (w Workload) cannotCreatePods() bool {
 
 // exitsOnPurpose is true for a consumer that exits after a number of tasks. A server also exits with 0 when the kubelet stops it for
 // its liveness probe.
-//
-//guard:i11
 func (w Workload) exitsOnPurpose(fault world.Fault) bool {
 	return fault.Exits > 0 && fault.ExitCode == 0 && !w.HasService
 }
@@ -175,8 +165,6 @@ func (w Workload) isWorking(pod world.Pod) bool {
 }
 
 // hasServicePort reports whether a container declares a target port. If none does, each regular container of the template may serve.
-//
-//guard:i11
 func (w Workload) hasServicePort(name string) bool {
 	isTarget := func(port corev1.ContainerPort) bool {
 		hasNumber := slices.Contains(w.TargetPorts, intstr.FromInt32(port.ContainerPort))

@@ -14,8 +14,6 @@ import (
 
 // StartBeforeSwitch returns the write that runs a workload of the next revision. ok is false if its Deployment is up to date. The
 // switch then finds the same content, and keeps the Pods. active can be nil.
-//
-//guard:i19
 func StartBeforeSwitch(
 	in *world.World, active *v1alpha2.ActiveStatus, next *revision.Revision, workload *v1alpha2.Workload,
 ) (write effect.ApplyInPlace, ok bool) {

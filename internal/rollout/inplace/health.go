@@ -14,8 +14,6 @@ import (
 )
 
 // reportHealth says what is wrong with a workload, and records whether it failed before the promotion reached it.
-//
-//guard:i11
 func (s *State) reportHealth(workload *v1alpha2.Workload, object *world.Instance, status *v1alpha2.InPlaceStatus) {
 	slot := object.Slot
 	isWritten := status.Written != ""
@@ -50,8 +48,6 @@ func (s *State) reportHealth(workload *v1alpha2.Workload, object *world.Instance
 }
 
 // WithUpdateState adds what the in-place update knows about a workload of the active revision.
-//
-//guard:i11
 func (s *State) WithUpdateState(subject health.Workload) health.Workload {
 	workload := s.activeContent.Workload(subject.Slot.Workload)
 	subject.AwaitsContent = !s.HasActiveContent(subject.Slot)
@@ -61,8 +57,6 @@ func (s *State) WithUpdateState(subject health.Workload) health.Workload {
 }
 
 // AllHaveActiveContent reports whether the operator has written each in-place workload of the active revision.
-//
-//guard:i3
 func (s *State) AllHaveActiveContent() bool {
 	if s.activeContent == nil {
 		return len(s.Status) == 0
@@ -71,8 +65,6 @@ func (s *State) AllHaveActiveContent() bool {
 }
 
 // rollbackWouldChange reports whether a rollback would change a workload.
-//
-//guard:i11
 func (s *State) rollbackWouldChange(workload *v1alpha2.Workload) bool {
 	previous := s.previousContent.Workload(workload.Name)
 	return previous == nil || hashOf(render(s.previousContent, previous)) != hashOf(render(s.activeContent, workload))

@@ -89,15 +89,11 @@ func instances(in *world.World) (all []*world.Instance) {
 }
 
 // HasActiveContent reports whether the object in a slot has the content of the active revision.
-//
-//guard:i19
 func (s *State) HasActiveContent(slot v1alpha2.Slot) bool {
 	return statusOf(s.Status, slot).Written != ""
 }
 
 // Watch compares the workloads with the active revision.
-//
-//guard:i19
 func Watch(in *world.World, active *v1alpha2.ActiveStatus, previous *v1alpha2.PreviousStatus) State {
 	s := State{in: in, out: effect.NewOutput(in), active: active, FormerReplicas: maps.Clone(in.Release.Status.FormerReplicas)}
 	if active == nil {
@@ -121,8 +117,6 @@ func Watch(in *world.World, active *v1alpha2.ActiveStatus, previous *v1alpha2.Pr
 }
 
 // syncAll makes Deployments and CronJobs run the wanted workloads, and notes which of the objects run a workload that is not wanted.
-//
-//guard:i19
 func (s *State) syncAll(wanted []v1alpha2.Workload, objects []*world.Instance) {
 	for i := range wanted {
 		status := s.sync(&wanted[i])
@@ -145,8 +139,6 @@ const drainDelay = 5 * time.Second
 
 // RemoveOthers removes the workloads that the active revision does not have, except the kept ones. Those that were behind a Service until
 // the last switch stay until the traffic has left them. last can be nil.
-//
-//guard:i19
 func RemoveOthers(s State, kept, formerBackends []v1alpha2.Slot, last *v1alpha2.SwitchStatus) State {
 	s.FormerReplicas = maps.Clone(s.FormerReplicas)
 	for _, object := range s.unwanted {
@@ -169,8 +161,6 @@ func RemoveOthers(s State, kept, formerBackends []v1alpha2.Slot, last *v1alpha2.
 
 // keepInitialCronJobs runs the CronJobs as they ran before the Release existed, because the operator has suspended their
 // sources. It leaves alone the objects from a backup or from an earlier Release.
-//
-//guard:i19
 func (s *State) keepInitialCronJobs() {
 	initialDigest := s.in.Release.Status.AdoptedDigest
 	initial := s.in.StoredRevision(initialDigest)
@@ -190,8 +180,6 @@ func (s *State) keepInitialCronJobs() {
 
 // mayRunBeforePromotion reports whether the operator runs a workload of the initial revision in place of its source. The
 // operator starts nothing that a policy would deny without the Release.
-//
-//guard:i19
 func (s *State) mayRunBeforePromotion(workload v1alpha2.Workload) bool {
 	source := s.in.SourceOf(workload.Name)
 	// The spec can have changed its sources since the operator stored the revision.
@@ -213,8 +201,6 @@ func (s *State) mayRunBeforePromotion(workload v1alpha2.Workload) bool {
 }
 
 // reportLostRevision leaves the workloads as they are, because the content of the active revision is unknown.
-//
-//guard:i19
 func (s *State) reportLostRevision() {
 	for _, object := range instances(s.in) {
 		if object.IsManaged() {
@@ -248,8 +234,6 @@ func statusOf(all []v1alpha2.InPlaceStatus, slot v1alpha2.Slot) v1alpha2.InPlace
 }
 
 // sync updates the object of one workload of the active revision, and returns the new status of the workload.
-//
-//guard:i19
 func (s *State) sync(workload *v1alpha2.Workload) v1alpha2.InPlaceStatus {
 	object := InstanceOf(s.in, workload)
 	status := v1alpha2.InPlaceStatus{Kind: workload.Kind, Name: workload.Name, Replicas: object.Replicas, Suspended: object.Suspended}
@@ -289,8 +273,6 @@ func (s *State) sync(workload *v1alpha2.Workload) v1alpha2.InPlaceStatus {
 //	A       B       The object is up to date. The status has the fingerprint A/B.
 //	A       C       The object was modified. The operator restores it, and sends an event.
 //	D       B       Another revision is active. The operator writes D.
-//
-//guard:i19
 func (s *State) updateObject(workload *v1alpha2.Workload, object *world.Instance, status *v1alpha2.InPlaceStatus) {
 	wanted := render(s.activeContent, workload)
 	write := effect.ApplyInPlace{
@@ -334,8 +316,6 @@ func (s *State) updateObject(workload *v1alpha2.Workload, object *world.Instance
 
 // replaceUntrustedPods adds a restart to a write if Pods had its content hash before their namespace was protected. Kubernetes would
 // keep them, although their images may have been changed. An administrator has vouched for the Pods of a restored revision.
-//
-//guard:i1
 func (s *State) replaceUntrustedPods(content *v1alpha2.Workload, object *world.Instance) {
 	isRestored := s.active.RevisionNumber == 0
 	isUntrusted := slices.Contains(s.in.Namespace.UntrustedNames, v1alpha2.ContentHashOf(content.Template.Labels))
@@ -348,8 +328,6 @@ func fingerprint(sent, stored string) string { return sent + "/" + stored }
 
 // hasContent reports whether an object is the result of writing the content with a hash, and perhaps of a later restart. The status
 // is one decision behind the operator's last write.
-//
-//guard:i19
 func (s *State) hasContent(object *world.Instance, hash string) bool {
 	recorded := s.lastStatus(object.Slot).Written
 	if recorded == fingerprint(hash, object.TemplateHash) {
@@ -374,8 +352,6 @@ func withRestartMark(in *world.World, content *v1alpha2.Workload, object *world.
 }
 
 // changesSettings reports whether a write without content would change an object: its annotations or its suspension.
-//
-//guard:i19
 func changesSettings(write effect.ApplyInPlace, object *world.Instance) bool {
 	changesAnnotations := object.Epoch != strconv.FormatInt(write.Epoch, 10) || object.Hash != write.Sent
 	return changesAnnotations || object.Suspended != write.Suspend
@@ -383,16 +359,12 @@ func changesSettings(write effect.ApplyInPlace, object *world.Instance) bool {
 
 // awaitsOldPods reports whether a workload must not run beside the Pods that its source had before the Release. Only its
 // start waits. Otherwise any user could keep a running workload at its content, by giving the source a ReplicaSet that never ends.
-//
-//guard:i19
 func (s *State) awaitsOldPods(workload *v1alpha2.Workload) bool {
 	return workload.UsesRecreate() && !InstanceOf(s.in, workload).Exists && s.in.OldPodsRemain(workload)
 }
 
 // render returns what a workload runs in a revision. Its Pods get no label of the revision, so that an unchanged workload
 // keeps them.
-//
-//guard:i19
 func render(of *revision.Revision, workload *v1alpha2.Workload) *v1alpha2.Workload {
 	rendered := of.Render(workload)
 	// How the Release declares the workload changes nothing in its object.
@@ -445,8 +417,6 @@ func (s *State) shouldSuspend(workload *v1alpha2.Workload, object *world.Instanc
 
 // remove deletes a workload that the active revision does not have. The deletion of a CronJob would end its Jobs. So
 // the operator first suspends a CronJob, and waits for its Jobs.
-//
-//guard:i19
 func (s *State) remove(object *world.Instance, mayHaveTraffic bool) {
 	status := v1alpha2.InPlaceStatus{
 		Kind:      object.Slot.Kind,

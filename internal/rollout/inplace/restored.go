@@ -35,8 +35,6 @@ func (s *State) rememberSizesOfRemoved(previous world.Environment) {
 }
 
 // isBeingRestored reports whether a workload has returned, and still has time to become available.
-//
-//guard:i19
 func (s *State) isBeingRestored(workload *v1alpha2.Workload, status v1alpha2.InPlaceStatus) bool {
 	_, wasRemoved := s.FormerReplicas[workload.Name]
 	if !wasRemoved || workload.Kind != v1alpha2.Deployment || workload.UsesRecreate() {

@@ -16,8 +16,6 @@ const runWithin = 5 * time.Minute
 
 // runOnceIfRequested starts the approved Job of a CronJob on request, also if the CronJob is suspended. The name of the Job
 // follows from the request, and the status stores the request once the Job exists.
-//
-//guard:i19
 func (s *State) runOnceIfRequested(workload *v1alpha2.Workload, object *world.Instance, status *v1alpha2.InPlaceStatus) {
 	status.RunRequest = s.lastStatus(object.Slot).RunRequest
 	if workload.Kind != v1alpha2.CronJobKind || status.Written == "" {

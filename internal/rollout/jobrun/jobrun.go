@@ -44,8 +44,6 @@ type Run struct {
 
 // Name returns the name of the Job. It is always the same for the same run, so no run happens
 // twice.
-//
-//guard:i8
 func (r Run) Name() string {
 	sum := sha256.New()
 	fields := []string{kindJobName, r.Release, r.UID, r.Check, r.Digest, fmt.Sprint(r.Attempt), fmt.Sprint(r.Number), fmt.Sprint(r.Epoch)}
@@ -92,8 +90,6 @@ func TargetPods(targets string) (pods []string) {
 
 // TargetsExist reports whether all Pods in the output of FormatTargets still exist. It returns false for an empty
 // list, because such a Job tested nothing.
-//
-//guard:i8
 func TargetsExist(targets string, pods []Target) bool {
 	exists := make(map[string]bool, len(pods))
 	for _, t := range pods {

@@ -39,15 +39,12 @@ import (
 //	the copies and ControllerRevision of blue  get the workloads that use them as their owners
 //	those of the previous revision             get shop-blue as their owner, so a Release that returns can roll back
 //	shop-green, shop-preview, the Jobs         are deleted
-//
-//guard:i17
 func PlanDeletion(in *world.World, services traffic.State, active serving.State, cand candidate.State) State {
 	u := newState(in, services, active, cand)
 	u.cleanUp()
 	return u
 }
 
-//guard:i17
 func (u *State) cleanUp() {
 	if !slices.Contains(u.in.Release.Finalizers, v1alpha2.Finalizer) {
 		return
@@ -179,8 +176,6 @@ func (u *State) wasShownToApprovers(svc *world.Service) bool {
 
 // applicationHasEnded reports whether an uninstall has deleted everything that it could: the sources, and all routed Services but those
 // that the marks have kept. Tenants can forge marks, but only an owner of the Release can delete a protected Service.
-//
-//guard:i17
 func (u *State) applicationHasEnded() bool {
 	if slices.ContainsFunc(u.in.Sources, func(source world.Source) bool { return !source.Gone }) {
 		return false
@@ -202,8 +197,6 @@ func (u *State) applicationHasEnded() bool {
 
 // awaitsVerification reports whether this decision deletes a Deployment whose Pods needed an approval to start. The next decision makes
 // sure that they terminate.
-//
-//guard:i21
 func (u *State) awaitsVerification(staying []*world.Instance) bool {
 	return world.Find(u.in.Instances, func(instance *world.Instance) bool {
 		state := v1alpha2.StateOfContent(u.in.Release.Status.PodContent, instance.Slot.Workload, instance.RevisionHash)
@@ -213,8 +206,6 @@ func (u *State) awaitsVerification(staying []*world.Instance) bool {
 }
 
 // hasNoServices reports whether the application never had a Service that could keep it running.
-//
-//guard:i17
 func (u *State) hasNoServices() bool {
 	if active := u.serving.Active; active != nil {
 		return len(active.Services) == 0 && len(active.PortHashes) == 0
@@ -242,8 +233,6 @@ func (u *State) deleteHooksIfUninstalled() {
 
 // leaveProtectedService lets its tool prune a Service again, because the operator can no longer do that. It also labels a Service that
 // people may delete. Each switch removes that label for a moment, and without a Release nothing would add it again.
-//
-//guard:i17
 func (u *State) leaveProtectedService(svc *world.Service) {
 	var removed []string
 	switch pending := u.in.Release.Status.Switch; {
@@ -262,8 +251,6 @@ func (u *State) leaveProtectedService(svc *world.Service) {
 // staysProtected reports whether the application stays protected without its Release. It does from the first promotion
 // until it has no routed Service any more, or a person ends the protection. A Release that was just recreated has no
 // active revision yet, and must not end the protection of what the earlier Release has left.
-//
-//guard:i17
 func (u *State) staysProtected() bool {
 	if u.in.LeaveRequester() != "" {
 		return false
@@ -281,16 +268,12 @@ func (u *State) isRouted(svc world.Service) bool {
 }
 
 // belongsToApplication reports whether a Service is routed, or people have approved it with the revision that keeps running.
-//
-//guard:i17
 func (u *State) belongsToApplication(svc *world.Service) bool {
 	return u.isRouted(*svc) || u.in.WasPromoted(u.serving.Active, svc)
 }
 
 // The ReleaseIndex keeps the active revision of a deleted Release, and copies it from the status. awaitsReleaseIndex reports whether
 // a Service of that revision needs the Release to stay, because the ReleaseIndex does not have the revision yet.
-//
-//guard:i17
 func (u *State) awaitsReleaseIndex(svc *world.Service) bool {
 	active := u.serving.Active
 	if !u.isRouted(*svc) || !active.Routes(svc.Name) {
@@ -300,8 +283,6 @@ func (u *State) awaitsReleaseIndex(svc *world.Service) bool {
 }
 
 // awaitsCopyOfReviews reports whether the ReleaseIndex still lacks a pending review of the Release.
-//
-//guard:i17
 func (u *State) awaitsCopyOfReviews() bool {
 	copied := approval.ReviewIDs(&v1alpha2.ReleaseStatus{BreakGlassReviews: u.in.ReviewsOfDeletedRelease})
 	isMissing := func(review v1alpha2.PendingReview) bool { return !slices.Contains(copied, review.ID) }
@@ -309,8 +290,6 @@ func (u *State) awaitsCopyOfReviews() bool {
 }
 
 // rollbackTarget returns the revision to which the Release can roll back if it returns. Without one, the result is empty.
-//
-//guard:i17
 func (u *State) rollbackTarget() v1alpha2.RevisionStatus {
 	if u.serving.Active == nil {
 		return v1alpha2.RevisionStatus{}
@@ -319,8 +298,6 @@ func (u *State) rollbackTarget() v1alpha2.RevisionStatus {
 }
 
 // resumeIfStopped scales up a failed Deployment that was stopped for a rollback, because nothing may scale it without its Release.
-//
-//guard:i17
 func (u *State) resumeIfStopped(instance *world.Instance) {
 	active := u.serving.Active
 	if active == nil || instance.Slot.Color != active.Color {
@@ -333,8 +310,6 @@ func (u *State) resumeIfStopped(instance *world.Instance) {
 
 // leaveInstances gives each Deployment and CronJob to the objects that need it, or else deletes it. It returns the instances that
 // keep running, and those that a Service keeps protected.
-//
-//guard:i17
 func (u *State) leaveInstances(protected bool) (staying []*world.Instance, protectedDeployments []effect.Ref) {
 	for i := range u.in.Instances {
 		instance := &u.in.Instances[i]
@@ -370,8 +345,6 @@ func (u *State) reportKeptInstance(instance *world.Instance, owner effect.Ref, p
 
 // isPromoted reports whether an instance has the active revision of this Release, of its backup, or of an earlier Release
 // with the same name.
-//
-//guard:i17
 func (u *State) isPromoted(instance *world.Instance) bool {
 	color := u.in.RevisionOfDeletedRelease.Color
 	if u.serving.Active != nil {
@@ -389,8 +362,6 @@ func (u *State) isPromoted(instance *world.Instance) bool {
 
 // ownersAfterDeletion returns the objects that keep an instance running. A promoted instance stays as long as any Service of the
 // application, or as long as its source if there are no Services. Any other instance stays only if a switch has given it traffic.
-//
-//guard:i17
 func (u *State) ownersAfterDeletion(instance *world.Instance) (owners []effect.Ref) {
 	isPromoted := u.isPromoted(instance)
 	active := u.serving.Active
@@ -479,8 +450,6 @@ func (u *State) leaveRevisions(owners []effect.Ref) {
 // The objects then have no owners, like those of a backup.
 //
 // The Deployments come last, so that a crash repeats all writes. CronJobs get new owners when they follow the revision.
-//
-//guard:i17
 func Reclaim(in *world.World) (actions []effect.Action) {
 	if world.Find(in.Instances, isOwnedByServices) == nil {
 		return nil

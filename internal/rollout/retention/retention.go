@@ -221,8 +221,6 @@ func (u *State) deleteOutdatedPods() {
 
 // unrouteDrainingPods handles the two cases in which the revision in a selector does not exclude a terminating Pod: it has the same
 // revision label, or the Services overlap. So no switch waits for a grace period, or for a lost node.
-//
-//guard:i1
 func (u *State) unrouteDrainingPods() {
 	for _, deployment := range u.in.InColors(v1alpha2.Blue, v1alpha2.Green) {
 		for _, pod := range deployment.OutdatedPods() {
@@ -243,8 +241,6 @@ func (u *State) unrouteDrainingPods() {
 
 // deleteOutdatedPod deletes one Pod. A ready Pod may be the only one that serves, so the operator deletes it only if the
 // Deployment has all its ready Pods.
-//
-//guard:i1
 func (u *State) deleteOutdatedPod(deployment *world.Instance) {
 	if deployment.Paused || !deployment.HasRolledOut() {
 		return // the Deployment itself is about to replace Pods
@@ -310,8 +306,6 @@ func (u *State) restoreCopies(content v1alpha2.RevisionStatus) {
 
 // deleteUnusedCopies deletes copies that no revision in the status and no Deployment uses. It marks them as
 // unused first, so that a slow process cannot delete a copy that is needed again.
-//
-//guard:i2
 func (u *State) deleteUnusedCopies(status *v1alpha2.ReleaseStatus) {
 	if u.candidate.UnfinishedJob("") != nil { // it may use the copies of a candidate that is gone
 		return
@@ -335,8 +329,6 @@ func (u *State) deleteUnusedCopies(status *v1alpha2.ReleaseStatus) {
 
 // deleteJobs deletes obsolete Jobs: those of old revisions, earlier runs, and running Jobs of
 // a halted candidate.
-//
-//guard:i8
 func (u *State) deleteJobs() {
 	for _, job := range u.in.Jobs {
 		switch {
@@ -350,8 +342,6 @@ func (u *State) deleteJobs() {
 }
 
 // keepsJob reports whether the Release still needs the Job of a check, for its result or for its logs.
-//
-//guard:i8
 func (u *State) keepsJob(job world.Job) bool {
 	if u.in.IsDeleting() {
 		return false
@@ -388,8 +378,6 @@ func (u *State) keepsJob(job world.Job) bool {
 
 // deleteRevisions deletes the ControllerRevisions that are invalid, or that store none of the digests to keep. Those of a backup
 // stay until the Release has an active revision, because a restore may need one.
-//
-//guard:i1
 func (u *State) deleteRevisions(keep ...string) {
 	hasInstanceFromBackup := world.Find(u.in.Instances, u.in.IsFromBackup) != nil
 	for _, object := range u.in.Revisions {
@@ -407,8 +395,6 @@ func (u *State) deleteRevisions(keep ...string) {
 
 // addInPlaceUpdates adds what package inplace has decided. Those writes wait until a switch has
 // patched its Services, so that no switch waits for them.
-//
-//guard:i19
 func (u *State) addInPlaceUpdates() {
 	updates := u.serving.InPlace.Output()
 	if u.traffic.PatchingSwitch() == nil {

@@ -16,8 +16,6 @@ import (
 )
 
 // rotateSecrets passes rotations to the copies of all revisions, so that no rollback restores an expired value.
-//
-//guard:i1
 func (u *State) rotateSecrets() {
 	secrets := u.in.Secrets
 	for _, secret := range u.in.RotatingCopies() {
@@ -38,8 +36,6 @@ func (u *State) rotateSecrets() {
 
 // restartIdleColorIfRequested restarts the Pods of the rollback target or the candidate on request. Otherwise, the next switch
 // would send traffic to Pods that have read an expired value. It comes after rotateSecrets, so the new Pods get the new values.
-//
-//guard:i2
 func (u *State) restartIdleColorIfRequested() {
 	color := u.candidate.IdleColor()
 	if u.traffic.IsSwitching() || u.traffic.CanReach(color) || u.serving.RedeployingPrevious {

@@ -17,8 +17,6 @@ const podsEndWithin = 5 * time.Minute
 
 // orphanServiceIfSafe gives a Service back, and reports whether it does. If the Service was never routed to a color, it gets its own
 // selector again. That has to wait until no unapproved Pod with the same labels runs.
-//
-//guard:i1
 func (u *State) orphanServiceIfSafe(svc *world.Service) bool {
 	orphan := effect.OrphanService{Seen: svc.Seen(), Annotations: svc.Marks.Removal()}
 	deadline := u.in.Release.DeletionTimestamp.Add(podsEndWithin)

@@ -17,8 +17,6 @@ func (s *State) promoted() adoption.Promoted {
 }
 
 // CopyAdopted runs a copy of the adopted Pods in the color that the candidate leaves free, unless a Service can reach that color.
-//
-//guard:i1
 func CopyAdopted(s State, idleUse effect.IdleColorUse) State {
 	if s.Active == nil && !s.traffic.CanReach(idleUse.Candidate.Other()) {
 		s.Adoption = adoption.SyncCopy(s.Adoption, &s.out, idleUse)
@@ -27,8 +25,6 @@ func CopyAdopted(s State, idleUse effect.IdleColorUse) State {
 }
 
 // hasTakenOver reports whether neither users nor an automatic rollback need the adopted Pods of a workload.
-//
-//guard:i11
 func (s *State) hasTakenOver(workload *v1alpha2.Workload) bool {
 	if workload.Strategy == v1alpha2.BlueGreen {
 		return s.trafficHasLeftAdoptedPods()
@@ -45,8 +41,6 @@ func (s *State) hasTakenOver(workload *v1alpha2.Workload) bool {
 
 // trafficHasLeftAdoptedPods is true after the observation. If their copy is ready for a rollback, it is true earlier, so that open
 // connections move to the active revision.
-//
-//guard:i2
 func (s *State) trafficHasLeftAdoptedPods() bool {
 	if !s.trafficIsSettled() {
 		return false

@@ -89,8 +89,6 @@ func (s *State) hadTraffic(pod world.Pod) bool {
 }
 
 // AwaitsOpenConnections reports whether the operator has yet to terminate previous Pods that had the traffic.
-//
-//guard:i3
 func (s *State) AwaitsOpenConnections() bool {
 	previous := s.Previous
 	if previous == nil || !s.in.EnvironmentIsUnchanged(previous.RevisionStatus) || s.teamKeepsPreviousPods() {
@@ -100,8 +98,6 @@ func (s *State) AwaitsOpenConnections() bool {
 }
 
 // retireAfterIrreversibleRevision keeps no standby, because the previous revision may no longer work with the data.
-//
-//guard:i2
 func (s *State) retireAfterIrreversibleRevision() {
 	if due := s.timeToMoveConnections(); !s.in.HasPassed(due) {
 		s.out.WakeBy(due)
@@ -113,8 +109,6 @@ func (s *State) retireAfterIrreversibleRevision() {
 }
 
 // mayMoveConnections reports whether the operator may end such Pods, once timeToMoveConnections has passed.
-//
-//guard:i2
 func (s *State) mayMoveConnections() bool {
 	active := s.Active
 	if s.teamKeepsPreviousPods() || !s.trafficIsSettled() || s.traffic.IsOverlapping() {
@@ -126,8 +120,6 @@ func (s *State) mayMoveConnections() bool {
 
 // mayReplacePreviousPods reports whether new Pods of the previous revision may start. After an irreversible revision, their
 // init containers could damage the data.
-//
-//guard:i2
 func (s *State) mayReplacePreviousPods(idleUse effect.IdleColorUse) bool {
 	previous := s.Previous
 	candidateTakesColor := idleUse.Candidate == previous.Color && idleUse.MayChange
@@ -140,8 +132,6 @@ func (s *State) mayReplacePreviousPods(idleUse effect.IdleColorUse) bool {
 
 // replaceNextPreviousPod deletes one Pod that had the traffic, if its successor is ready. replicas is the usual size of the
 // previous revision. It reports whether the Deployment needs one more Pod than that.
-//
-//guard:i2
 func (s *State) replaceNextPreviousPod(deployment *world.Instance, replicas int32) (needsSuccessor bool) {
 	if due := s.timeToMoveConnections(deployment); !s.in.HasPassed(due) {
 		s.out.WakeBy(due)
@@ -199,8 +189,6 @@ func (s *State) replaceNextPreviousPod(deployment *world.Instance, replicas int3
 
 // expendablePods returns the Pods that had the traffic, and terminate without a ready successor. An unready Pod is no standby, and its
 // clients get errors. The others go once the observation waits only for them, unless successors are about to replace them.
-//
-//guard:i2
 func (s *State) expendablePods(deployment *world.Instance, old []world.Pod, successorsFail bool) []world.Pod {
 	cannotKeepStandby := successorsFail || s.Active.Shortage != nil
 	if since := s.Active.ObservedTime; since != nil && s.observedTimeIsComplete() {
@@ -218,8 +206,6 @@ func (s *State) expendablePods(deployment *world.Instance, old []world.Pod, succ
 }
 
 // whySuccessorsFail says why the new Pods of the previous revision cannot replace the old ones, or is nil.
-//
-//guard:i2
 func (s *State) whySuccessorsFail(deployment *world.Instance, successors []world.Pod) *effect.Wait {
 	onlySuccessors := *deployment
 	onlySuccessors.Pods = successors

@@ -18,8 +18,6 @@ import (
 )
 
 // followVerdict acts on a failure of the active revision. Without a rollback, the observation begins again when the revision recovers.
-//
-//guard:i11
 func (s *State) followVerdict(verdict health.Verdict) {
 	active := s.Active
 	cause := verdict.Failure.Cause
@@ -61,8 +59,6 @@ func (s *State) followVerdict(verdict health.Verdict) {
 
 // awaitPrevious waits until the previous revision can take a rollback. After the progress deadline, a newer revision may take its
 // place, because that may be the fix.
-//
-//guard:i3
 func (s *State) awaitPrevious(verdict health.Verdict) {
 	previous := s.Previous
 	isUnchanged := s.in.EnvironmentIsUnchanged(previous.RevisionStatus)
@@ -137,8 +133,6 @@ func (s *State) deadlineOfPrevious() time.Time {
 }
 
 // reportFailureWithoutPrevious reports the failure of a first revision, or of the target of a rollback.
-//
-//guard:i3
 func (s *State) reportFailureWithoutPrevious(why string) {
 	alarm := s.out.Alarm(v1alpha2.ReasonRollbackImpossible, "%s", why)
 	if rolledBack := s.in.Release.Status.RolledBack; rolledBack.MayBeReinstated(s.in.Now) {
@@ -154,8 +148,6 @@ func (s *State) reportFailureWithoutPrevious(why string) {
 // handleIrreversibleFailure reports the failure of an irreversible revision, and leaves the decision to people. If they
 // apply a revision after the failure, they have decided to roll forward. A revision from before the failure waits,
 // because its Pods would replace those of the rollback target.
-//
-//guard:i11
 func (s *State) handleIrreversibleFailure(why string) {
 	active := s.Active
 	candidate := s.in.Release.Status.Candidate
@@ -184,8 +176,6 @@ func (s *State) reportIrreversibleFailure(why string) {
 // two revisions, and a database that fails for both may have been the cause. measureAfterRollback runs that query for the
 // restored revision, as long as the failed one would have been observed. The query may not fit that revision, so only a
 // clear failure counts.
-//
-//guard:i11
 func (s *State) measureAfterRollback() {
 	rolledBack := s.in.Release.Status.RolledBack
 	if rolledBack == nil || s.Active == nil || s.Previous != nil || !s.trafficIsSettled() {

@@ -30,15 +30,11 @@ import (
 
 // KeepsPrevious reports whether a rollback of the observed revision needs the idle color. After a
 // first promotion it does not, so the next candidate need not wait.
-//
-//guard:i3
 func (s *State) KeepsPrevious() bool {
 	return s.IsObserving() && s.Previous != nil && !s.lendsIdleColor()
 }
 
 // lendsIdleColor reports whether a candidate has waited as long as an observation takes, and the Release has no Pods.
-//
-//guard:i3
 func (s *State) lendsIdleColor() bool {
 	return s.in.IsScaledToZero() && s.Active.RevisionHash != s.in.RevisionHash && s.in.HasPassed(s.usualEndOfObservation())
 }
@@ -57,8 +53,6 @@ func (s *State) automaticRollbackTarget() *v1alpha2.PreviousStatus {
 
 // handleFailureWithoutPrevious takes a lent color back, if the previous revision can run there. If that takes too long, the
 // candidate keeps the color, because it may be the fix.
-//
-//guard:i11
 func (s *State) handleFailureWithoutPrevious(why string) {
 	switch {
 	case !s.canReclaimIdleColor():
@@ -74,7 +68,6 @@ func (s *State) handleFailureWithoutPrevious(why string) {
 	}
 }
 
-//guard:i11
 func (s *State) canReclaimIdleColor() bool {
 	target := s.Active.Retired
 	if s.Active.IdleColor == "" || target == nil || s.Active.Irreversible {
@@ -86,8 +79,6 @@ func (s *State) canReclaimIdleColor() bool {
 
 // reclaimIdleColor deploys the replaced revision. Once the candidate has freed its capacity, that revision is the previous one
 // again, and the observation compares both as usual.
-//
-//guard:i1
 func (s *State) reclaimIdleColor(target v1alpha2.RevisionStatus) {
 	s.RedeployingPrevious = true
 	target, isDeployed := s.deployAgain(target, s.in.ContentOf(&target), "a failed observation")
@@ -105,8 +96,6 @@ func (s *State) reclaimIdleColor(target v1alpha2.RevisionStatus) {
 
 // endObservationIfRequested ends the observation for a person, if a candidate waits for that. Only the webhook knows the groups of
 // that person, so it has judged their role and the policy's minObservationSeconds.
-//
-//guard:i3
 func (s *State) endObservationIfRequested() {
 	active := s.Active
 	if !s.KeepsPrevious() || s.isSwitching() || s.SpecIsRollbackTarget || active.RevisionHash == s.in.RevisionHash {

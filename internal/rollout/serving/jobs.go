@@ -22,8 +22,6 @@ const noPodToTest = "The Job starts when a Pod to test is ready"
 
 // dueJobChecks lists the checks of a promoted revision that are Jobs. Only listed Jobs run, so a rollback starts none.
 // Their failure would have no remedy, and people do not expect tests during an incident.
-//
-//guard:i3
 func (s *State) dueJobChecks() checklist.List {
 	var due checklist.List
 	for _, check := range s.Active.PostPromotion {
@@ -42,8 +40,6 @@ func (s *State) dueJobChecks() checklist.List {
 }
 
 // jobResults returns the results of the checks that are Jobs. Unlike other results, they cannot be found again.
-//
-//guard:i3
 func (s *State) jobResults() checklist.List {
 	var results checklist.List
 	for _, check := range s.Active.PostPromotion {
@@ -64,8 +60,6 @@ func (s *State) JobCheckInState(state v1alpha2.CheckState) string {
 
 // runJobChecks starts and follows the checks that are Jobs. A Job runs only once, so the operator repeats it if its failure may have
 // another cause than the revision. others are the remaining checks of the active revision.
-//
-//guard:i11
 func (s *State) runJobChecks(others []health.Check) (checks []health.Check) {
 	for _, check := range s.Active.PostPromotion {
 		result := s.Checks.Find(s.Active.Digest, check.Name)
@@ -106,8 +100,6 @@ func (s *State) runJobChecks(others []health.Check) (checks []health.Check) {
 }
 
 // reachabilityOf reports whether a check cannot reach a Pod of a Deployment, and how long the checks need to notice that.
-//
-//guard:i11
 func reachabilityOf(deployment *world.Instance, checks []health.Check) (missesPod bool, round time.Duration) {
 	for _, check := range checks {
 		if port, _ := check.Spec.Port(); port != nil && check.Tested.Slot == deployment.Slot {
@@ -129,8 +121,6 @@ func startOfJob(in *world.World, result *v1alpha2.CheckStatus) time.Time {
 }
 
 // planJob describes the Job of a check. The Job starts only when the Services send all new connections to the active revision.
-//
-//guard:i11
 func (s *State) planJob(check v1alpha2.Check) effect.JobPlan {
 	active := s.Active
 	pods := checklist.JobTargets(s.deploymentToTest(check), 1)
@@ -173,8 +163,6 @@ func (s *State) servesOldContent(entry v1alpha2.InPlaceStatus) bool {
 }
 
 // testedPodOnLostNode reports whether a Pod that the Job of a check has tested is on a lost node.
-//
-//guard:i11
 func (s *State) testedPodOnLostNode(check v1alpha2.Check, result *v1alpha2.CheckStatus) bool {
 	if result.Job == nil {
 		return false

@@ -67,8 +67,6 @@ func (s *State) IsObserving() bool { return s.Active != nil && s.Active.Completi
 
 // observeActiveRevision watches the active revision until it was healthy for observationSeconds. It rolls back if the
 // revision fails and the previous one is better, or if a user requests a rollback.
-//
-//guard:i11
 func (s *State) observeActiveRevision() {
 	if sw := s.traffic.PatchingSwitch(); sw != nil && sw.Reason.Promotes() {
 		s.watchUnfinishedPromotion(sw)
@@ -96,8 +94,6 @@ func (s *State) observeActiveRevision() {
 }
 
 // judgeRevisions runs the checks of both revisions, and applies the rollback policy.
-//
-//guard:i11
 func (s *State) judgeRevisions() health.Verdict {
 	active := s.describeForHealth(&s.Active.RevisionStatus, s.activeInstances())
 	active.Checks = s.runActiveChecks()
@@ -124,8 +120,6 @@ func (s *State) judgeRevisions() health.Verdict {
 }
 
 // describeForHealth returns a promoted revision without its checks.
-//
-//guard:i11
 func (s *State) describeForHealth(promoted *v1alpha2.RevisionStatus, instances []*world.Instance) health.Revision {
 	described := health.Revision{Limits: health.Limits{
 		SwitchTime:              s.Active.StartTime.Time,
@@ -156,8 +150,6 @@ func (s *State) describeForHealth(promoted *v1alpha2.RevisionStatus, instances [
 }
 
 // runActiveChecks runs the checks that are no Jobs, except those of workloads at zero replicas.
-//
-//guard:i11
 func (s *State) runActiveChecks() (checks []health.Check) {
 	const attempt = 0 // only the checks of a candidate can be repeated
 	active := s.Active
@@ -200,8 +192,6 @@ func (s *State) reportUnreachableChecks() {
 
 // deploymentToTest returns the Deployment that a check of the active revision tests. The result has no Pods until an in-place update
 // has written that revision.
-//
-//guard:i11
 func (s *State) deploymentToTest(check v1alpha2.Check) *world.Instance {
 	tested := world.TestedBy(check, s.activeInstances())
 	if tested.Slot.IsInPlace() && !s.hasActiveContent(tested) {
@@ -218,8 +208,6 @@ const (
 )
 
 // addObservedTime adds up the time in which the operator sees a healthy revision, and ends the observation when that is enough.
-//
-//guard:i3
 func (s *State) addObservedTime() {
 	active := s.Active
 	passedFrom, passedUntil := s.lastPassingSpan()
@@ -261,8 +249,6 @@ func (s *State) addObservedTime() {
 
 // lastPassingSpan returns the last time span in which the operator ran, and all checks passed. A decision can be late, for
 // example while the API server does not answer. So a check may have failed and recovered since the last decision.
-//
-//guard:i3
 func (s *State) lastPassingSpan() (from, until time.Time) {
 	from = s.in.WatchedSince
 	until = s.in.Now
@@ -290,16 +276,12 @@ func (s *State) setCheckpoint(until time.Time) {
 }
 
 // resetObservedTime makes the observation begin again.
-//
-//guard:i11
 func (s *State) resetObservedTime() {
 	s.Active.ObservedSeconds = 0
 	s.Active.ObservedTime = nil
 }
 
 // activeIsHealthy reports whether the operator sees now that the active revision alone has the traffic, and serves it.
-//
-//guard:i3
 func (s *State) activeIsHealthy() bool {
 	if s.ServiceWithoutActivePods() != "" || s.in.IsScaledToZero() || s.RequiredCheckWithoutPods() != "" {
 		return false
@@ -310,8 +292,6 @@ func (s *State) activeIsHealthy() bool {
 
 // RequiredCheckWithoutPods names a check that a policy requires, and whose workload is at zero replicas, or is empty. Scaling needs no
 // approval, so an author could otherwise skip the check.
-//
-//guard:i3
 func (s *State) RequiredCheckWithoutPods() string {
 	for _, check := range s.Active.PostPromotion {
 		isRequired := check.TemplateRef != nil && slices.Contains(approval.RequiredTemplates(s.in.Policies), check.TemplateRef.Name)
@@ -324,8 +304,6 @@ func (s *State) RequiredCheckWithoutPods() string {
 
 // ServiceWithoutActivePods names a Service of the active revision that is gone or selects no Pods, or is empty. The revision
 // cannot get the requests of that Service, so its checks may pass only because it receives no traffic.
-//
-//guard:i3
 func (s *State) ServiceWithoutActivePods() string {
 	for _, svc := range s.in.Services {
 		belongsToRevision := s.Active.SlotBehind(svc.Name).Workload != "" && v1alpha2.HasService(s.in.Spec.Written.Services, svc.Name)
@@ -338,8 +316,6 @@ func (s *State) ServiceWithoutActivePods() string {
 
 // A newer revision needs the idle color, which the previous revision keeps during the observation. If the observation
 // cannot get a result, endIfNewerRevisionWaits ends it observationSeconds after the switch. A Release without Pods only lends the color.
-//
-//guard:i3
 func (s *State) endIfNewerRevisionWaits() {
 	active := s.Active
 	specHasChanged := active.RevisionHash != s.in.RevisionHash

@@ -24,8 +24,6 @@ const maxPassedImages = 500
 
 // nextPassedImages adds the images of an active revision that has passed its observation. It removes the images that a rollback
 // has just replaced, even if their observation had ended before. Both revisions can be nil.
-//
-//guard:i23
 func nextPassedImages(
 	in *world.World, active, rolledBack *v1alpha2.ActiveStatus, readyPods func(workload string) int32,
 ) map[string]v1alpha2.PassedImage {
@@ -66,7 +64,6 @@ func nextPassedImages(
 	return passed
 }
 
-//guard:i23
 func hasPassed(active *v1alpha2.ActiveStatus) bool {
 	wasHealthy := active.Failed == "" && !active.EndedEarly && active.ObservedSeconds >= active.ObservationSeconds
 	return active.CompletionTime != nil && wasHealthy
@@ -86,8 +83,6 @@ func listsImagesOf(active *v1alpha2.ActiveStatus, passed map[string]v1alpha2.Pas
 }
 
 // imagesOf returns the digest of each image of a revision, and whether it serves traffic in a workload that counts.
-//
-//guard:i23
 func imagesOf(in *world.World, revisionDigest string, counts func(workload string) bool) map[string]bool {
 	serving := in.ServingImages(revisionDigest)
 	serves := map[string]bool{}

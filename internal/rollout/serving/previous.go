@@ -28,8 +28,6 @@ const lateRetries = 2
 
 // watchPrevious checks the previous revision all through the observation. Those results can be older than a failure of the active
 // revision, so each check also has a fresh run, which the caller starts when it needs one.
-//
-//guard:i11
 func (s *State) watchPrevious() (previous health.Revision, freshRuns []effect.CheckRun) {
 	if s.Previous == nil {
 		return previous, nil
@@ -68,8 +66,6 @@ func (s *State) watchPrevious() (previous health.Revision, freshRuns []effect.Ch
 
 // withoutSurplusPods leaves out the successor of a previous Pod while all Pods that had the traffic are ready. A revision that runs, but
 // no longer starts, is still a good target.
-//
-//guard:i11
 func withoutSurplusPods(deployment *world.Instance, replicas int32, hadTraffic func(world.Pod) bool) *world.Instance {
 	proven := *deployment
 	proven.Pods = slices.DeleteFunc(slices.Clone(deployment.Pods), func(pod world.Pod) bool { return !pod.Ready || !hadTraffic(pod) })

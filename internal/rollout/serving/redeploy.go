@@ -15,8 +15,6 @@ import (
 
 // storeActiveRevisionIfLost stores the active revision again if its ControllerRevision is lost, and the spec and the
 // Deployment still give the same digest.
-//
-//guard:i1
 func (s *State) storeActiveRevisionIfLost() {
 	active := s.Active
 	if active == nil || s.in.StoredRevision(active.Digest) != nil || active.RevisionHash != s.in.RevisionHash {
@@ -30,8 +28,6 @@ func (s *State) storeActiveRevisionIfLost() {
 }
 
 // redeployableRevision returns the revision that the operator would deploy again for a rollback, or nil.
-//
-//guard:i1
 func (s *State) redeployableRevision() *v1alpha2.RevisionStatus {
 	return s.Active.RedeployableRevision(s.Previous)
 }
@@ -41,8 +37,6 @@ func (s *State) redeployableRevision() *v1alpha2.RevisionStatus {
 // idle color. This needs no votes, because the revision was approved before.
 //
 // While the Deployment of the previous revision is unchanged, rollBackIfRequested handles the request.
-//
-//guard:i1
 func (s *State) redeployPreviousIfRequested() {
 	active := s.Active
 	if active == nil {
@@ -87,8 +81,6 @@ func (s *State) idleEnvironmentOf(earlier *v1alpha2.RevisionStatus) world.Enviro
 
 // keepRedeployedRevision makes a revision the previous one again, if the operator has deployed it for a request that was
 // then withdrawn. The observation still needs its Pods.
-//
-//guard:i3
 func (s *State) keepRedeployedRevision(target v1alpha2.RevisionStatus, idle world.Environment) {
 	candidate := s.in.Release.Status.Candidate
 	if candidate != nil && candidate.Digest != "" && candidate.RevisionHash == target.RevisionHash {
@@ -103,8 +95,6 @@ func (s *State) keepRedeployedRevision(target v1alpha2.RevisionStatus, idle worl
 }
 
 // advanceRedeployment does the next thing that a requested rollback needs in the idle color.
-//
-//guard:i1
 func (s *State) advanceRedeployment(to v1alpha2.RevisionStatus, content *revision.Revision, requester string) {
 	to, isDeployed := s.deployAgain(to, content, requester)
 	if isDeployed {
@@ -113,8 +103,6 @@ func (s *State) advanceRedeployment(to v1alpha2.RevisionStatus, content *revisio
 }
 
 // deployAgain gives the idle color the template of an earlier revision. It returns that revision as it runs there.
-//
-//guard:i1
 func (s *State) deployAgain(
 	to v1alpha2.RevisionStatus, content *revision.Revision, requester string,
 ) (deployed v1alpha2.RevisionStatus, isDeployed bool) {
@@ -152,8 +140,6 @@ func (s *State) deployAgain(
 }
 
 // newRedeployment returns the write that gives a Deployment its content in a promoted revision.
-//
-//guard:i1
 func (s *State) newRedeployment(of *v1alpha2.RevisionStatus, content *revision.Revision, into *world.Instance) effect.ApplyDeployment {
 	write := effect.NewApplyDeployment(s.in, content, of.Label(), into, s.Replicas)
 	write.Digest = of.Digest
@@ -161,8 +147,6 @@ func (s *State) newRedeployment(of *v1alpha2.RevisionStatus, content *revision.R
 }
 
 // rollBackIfPodsAreAvailable scales the redeployed revision up, and starts the rollback when it has ready Pods.
-//
-//guard:i1
 func (s *State) rollBackIfPodsAreAvailable(to v1alpha2.RevisionStatus, idle world.Environment, requester string) {
 	s.out.ScaleTo(idle, s.Replicas, "a requested rollback needs these Pods")
 	s.freeCapacityForRollback(idle)
@@ -184,8 +168,6 @@ const terminationTimeout = 30 * time.Second
 
 // freeCapacityForRollback force-deletes the terminating Pods of other revisions if they hold the quota or the nodes that a rollback needs.
 // Their grace period can come from a candidate that was never approved.
-//
-//guard:i1
 func (s *State) freeCapacityForRollback(idle world.Environment) {
 	for _, deployment := range idle {
 		for _, pod := range slices.Concat(deployment.OutdatedPods(), s.in.UnroutedPods) {
@@ -207,8 +189,6 @@ func (s *State) freeCapacityForRollback(idle world.Environment) {
 
 // mayStillGetTraffic reports whether a Service of the active revision can reach the Pods of a color, now or through a
 // canceled switch. Other Services must not stop a rollback, because any user can create them.
-//
-//guard:i1
 func (s *State) mayStillGetTraffic(color v1alpha2.Color) bool {
 	if !s.traffic.AllCanceledSwitchesAreFenced() || s.traffic.CanceledSwitchMayStillRoute() {
 		return true
@@ -224,8 +204,6 @@ func (s *State) activeServiceReaches(color v1alpha2.Color) bool {
 
 // restoreConfigCopies creates the missing copies of ConfigMaps and Secrets for an earlier revision. It returns false if
 // that is impossible, because an original has changed.
-//
-//guard:i1
 func (s *State) restoreConfigCopies(config []v1alpha2.ConfigSnapshot) (possible bool) {
 	for _, wanted := range config {
 		if !canRestoreCopy(s.in, wanted) {
@@ -237,8 +215,6 @@ func (s *State) restoreConfigCopies(config []v1alpha2.ConfigSnapshot) (possible 
 }
 
 // canRestoreCopy reports whether a copy may still have its data, or whether the original has.
-//
-//guard:i1
 func canRestoreCopy(in *world.World, wanted v1alpha2.ConfigSnapshot) bool {
 	if in.CopyIsUsable(wanted) {
 		return true

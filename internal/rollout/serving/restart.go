@@ -17,8 +17,6 @@ import (
 
 // trackRestart adds a requested restart of the active Pods to the status, and reports when all Pods are new. The status
 // has the restart before syncActiveDeployments replaces any Pod. Old Pods serve until new ones are ready.
-//
-//guard:i2
 func (s *State) trackRestart() {
 	if s.Active == nil || s.isSwitching() {
 		return
@@ -33,7 +31,6 @@ func (s *State) trackRestart() {
 	}
 }
 
-//guard:i2
 func (s *State) beginRestartIfRequested() {
 	active := s.Active
 	restart := cmp.Or(restartRequestedOnRelease(s.in, &active.RevisionStatus), s.restartRequestedOnDeployment())
@@ -54,8 +51,6 @@ func (s *State) beginRestartIfRequested() {
 }
 
 // watchRestart completes the restart in progress when all Pods are new, and reports if that takes too long.
-//
-//guard:i2
 func (s *State) watchRestart() {
 	active := s.Active
 	restart := active.Restart
@@ -82,8 +77,6 @@ func (s *State) watchRestart() {
 }
 
 // restartRequestedOnRelease returns the new restart that an annotation of the Release requests for a revision, or nil.
-//
-//guard:i2
 func restartRequestedOnRelease(in *world.World, of *v1alpha2.RevisionStatus) *v1alpha2.RestartStatus {
 	request := in.Release.Annotations[v1alpha2.RestartAnnotation]
 	number := of.RestartNumber(request)
@@ -99,8 +92,6 @@ func restartRequestedOnRelease(in *world.World, of *v1alpha2.RevisionStatus) *v1
 
 // restartRequestedOnDeployment returns the new restart of one workload for a request such as kubectl rollout restart, or nil. If the
 // rotation of a Secret has caused the request, the restart waits until the copy has the new values.
-//
-//guard:i2
 func (s *State) restartRequestedOnDeployment() *v1alpha2.RestartStatus {
 	instances := s.activeInstances()
 	if slices.ContainsFunc(instances, s.restartIsDue) || s.in.RotationPending(s.Active.Config) {
@@ -125,8 +116,6 @@ func (s *State) deploymentsToRestart(restart *v1alpha2.RestartStatus) []*world.I
 
 // restartIsDue reports whether the restart in the status has yet to reach a Deployment. It never reaches a modified Deployment,
 // whose new Pods would run unapproved content.
-//
-//guard:i2
 func (s *State) restartIsDue(deployment *world.Instance) bool {
 	restart := s.Active.Restart
 	return restart.InProgress() && restart.Covers(deployment.Slot) && deployment.Restarts < restart.Mark && s.hasActiveContent(deployment)
@@ -142,8 +131,6 @@ func (s *State) describeRestarted(restart *v1alpha2.RestartStatus) string {
 
 // cancelRestart cancels the restart of a revision that traffic leaves or returns to. A rollback
 // needs the Pods that are ready now.
-//
-//guard:i2
 func (s *State) cancelRestart(of *v1alpha2.RevisionStatus) {
 	restart := restartRequestedOnRelease(s.in, of)
 	if restart == nil {

@@ -23,8 +23,6 @@ import (
 //
 // A Release that returns after its deletion needs no administrator. Only the operator writes the ReleaseIndex, and its entry
 // proves that the revision was approved, and that the admission policies have protected it since.
-//
-//guard:i1
 func Restore(in *world.World, services traffic.State) State {
 	s := FromStatus(in, services)
 	s.UnconfirmedRestore = nil
@@ -58,8 +56,6 @@ func Restore(in *world.World, services traffic.State) State {
 }
 
 // activateRestoredRevision stores a confirmed revision. Once it is stored, it asks for the switch.
-//
-//guard:i1
 func (s *State) activateRestoredRevision(restored *revision.Stored, to v1alpha2.RevisionStatus) {
 	isStored := s.out.EnsureRevisionIsStored(restored, s.in.RestoredDeployment().RevisionHash)
 	if !isStored {
@@ -88,8 +84,6 @@ func (s *State) activateRestoredRevision(restored *revision.Stored, to v1alpha2.
 }
 
 // reportPendingRestore shows the restored revision in the status, and says what it waits for.
-//
-//guard:i1
 func (s *State) reportPendingRestore(to v1alpha2.RevisionStatus, isConfirmed, hasMisadopted bool) {
 	deployment := s.in.RestoredDeployment()
 	s.UnconfirmedRestore = &v1alpha2.RestoreStatus{Digest: to.Digest, Color: to.Color}
@@ -129,8 +123,6 @@ func returnsAfterDeletion(in *world.World) bool {
 // The objects in a backup have no owners. So a source can adopt the restored ReplicaSets of its
 // workload, because its selector matches them. deleteMisadoptedReplicaSets reports whether there are such ReplicaSets.
 // It deletes them when the restored Deployment has as many Pods of its own.
-//
-//guard:i2
 func deleteMisadoptedReplicaSets(in *world.World, out *effect.Output) (found bool) {
 	deleteIfReplaced := func(sets []world.ReplicaSet, restored *world.Instance) {
 		// These include the Pods of the misadopted ReplicaSets.
@@ -160,8 +152,6 @@ func deleteMisadoptedReplicaSets(in *world.World, out *effect.Output) (found boo
 
 // revisionInBackup returns what the restored objects run, as a revision of this Release in this cluster. If the spec is
 // the one that the revision was made from, both get the same hash, and the spec makes no candidate.
-//
-//guard:i1
 func revisionInBackup(in *world.World) (restored *revision.Stored, to v1alpha2.RevisionStatus, err error) {
 	content := in.RestoredRevision()
 	services, removed := servicesInBackup(in, content.Spec.Services)
@@ -196,8 +186,6 @@ func revisionInBackup(in *world.World) (restored *revision.Stored, to v1alpha2.R
 
 // portsInBackup returns the Services of the restored revision with the ports that they have now. The spec of that revision
 // has the listed Services, with the approved ports. The routed Services also include all others that select a color.
-//
-//guard:i1
 func portsInBackup(
 	in *world.World, listed []v1alpha2.ServiceRef, approved []revision.Service, routed []v1alpha2.RoutedService,
 ) []revision.Service {
@@ -222,8 +210,6 @@ func portsInBackup(
 }
 
 // servicesInBackup adds the Services that the operator has routed to the approved ones. removed are those that people may delete.
-//
-//guard:i1
 func servicesInBackup(in *world.World, approved []v1alpha2.ServiceRef) (services []v1alpha2.RoutedService, removed []string) {
 	refs := slices.Clone(approved)
 	for i := range in.Services {

@@ -25,8 +25,6 @@ import (
 //
 // The vetoes have ended with the deleted Release, so the next change needs votes, also with code reviews. That is why Commits stays
 // empty. But a precondition still needs to know where the new commits begin, or a deletion would hide their tickets.
-//
-//guard:i17
 func rememberRevision(to *v1alpha2.RevisionStatus, memory *v1alpha2.LeftMemory) {
 	if memory == nil {
 		return
@@ -45,8 +43,6 @@ func rememberRevision(to *v1alpha2.RevisionStatus, memory *v1alpha2.LeftMemory) 
 }
 
 // continueAfterReturn continues the observation of a deleted Release, and makes its previous revision the rollback target again.
-//
-//guard:i17
 func (s *State) continueAfterReturn(memory *v1alpha2.LeftMemory) {
 	if memory == nil {
 		return
@@ -85,8 +81,6 @@ func (s *State) continueAfterReturn(memory *v1alpha2.LeftMemory) {
 }
 
 // startPreviousAfterReturn creates the Deployments of the previous revision again, because an automatic rollback needs its Pods.
-//
-//guard:i17
 func (s *State) startPreviousAfterReturn() {
 	previous := s.Previous
 	lastSwitch := s.traffic.Switch

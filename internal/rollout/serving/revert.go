@@ -12,8 +12,6 @@ import (
 //
 // One apply writes several objects, and can pass through the rollback target on its way to a new revision. So the
 // request begins only when the candidate in the status has been the target for a moment. An abort withdraws it.
-//
-//guard:i1
 func (s *State) detectRollbackByApply() {
 	s.SpecIsRollbackTarget = s.specEqualsRollbackTarget()
 	if !s.SpecIsRollbackTarget {
@@ -35,8 +33,6 @@ func (s *State) detectRollbackByApply() {
 // specEqualsRollbackTarget reports whether the spec and its configuration are those of the revision that the last
 // promotion replaced. It has two exceptions. If the active revision is irreversible, a person has to confirm the risk.
 // If the previous revision failed, it needs new approvals.
-//
-//guard:i1
 func (s *State) specEqualsRollbackTarget() bool {
 	active := s.Active
 	if active == nil || active.Irreversible || active.RevisionHash == s.in.RevisionHash {

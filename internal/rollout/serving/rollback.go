@@ -17,8 +17,6 @@ import (
 )
 
 // RollbackTarget returns the previous revision if it is unmodified and can take the traffic now, or nil.
-//
-//guard:i1
 func (s *State) RollbackTarget() *v1alpha2.RevisionStatus {
 	previous := s.Previous
 	if previous == nil || !s.in.EnvironmentIsUnchanged(previous.RevisionStatus) || s.whyRollbackWaits(&previous.RevisionStatus) != "" {
@@ -112,8 +110,6 @@ func (s *State) startRollback(to v1alpha2.RevisionStatus, why string, request v1
 
 // announceRollback sends the event of a rollback, and returns the request for its switch. A rollback needs no approval, so it
 // must not allow people to delete any further Service.
-//
-//guard:i14
 func (s *State) announceRollback(to v1alpha2.RevisionStatus, why string, request v1alpha2.RollbackRequest) effect.SwitchRequest {
 	if active := s.Active; active != nil {
 		approved := to.Services
@@ -184,8 +180,6 @@ func collectEvidence(why string, pods []world.Pod) v1alpha2.RollbackEvidence {
 
 // rollbackServices returns the Services that a rollback switches: those of the active revision. The target's other Services
 // may have other users now, and must not delay the rollback. reclaimServices takes them back afterward.
-//
-//guard:i1
 func (s *State) rollbackServices(target *v1alpha2.RevisionStatus) []v1alpha2.RoutedService {
 	services := s.in.ServicesWithActive(s.Active, target.Services)
 	for i, ref := range services {
@@ -197,8 +191,6 @@ func (s *State) rollbackServices(target *v1alpha2.RevisionStatus) []v1alpha2.Rou
 }
 
 // restorePorts gives the target of a rollback the ports that its Services had.
-//
-//guard:i1
 func (s *State) restorePorts(to *v1alpha2.RevisionStatus) {
 	to.Services = s.withReplacedPorts(to.Services)
 	hashes := s.in.PortHashes(to.Services)
@@ -228,8 +220,6 @@ func (s *State) withReplacedPorts(refs []v1alpha2.RoutedService) []v1alpha2.Rout
 }
 
 // watchUnfinishedPromotion rolls back a promotion that cannot finish, while some Services already select the candidate.
-//
-//guard:i7
 func (s *State) watchUnfinishedPromotion(sw *v1alpha2.SwitchStatus) {
 	target := s.targetOfUnfinishedPromotion()
 	if target == nil || !s.traffic.SomeServicesHaveSwitched(s.Routes()) {
@@ -266,8 +256,6 @@ func (s *State) targetOfUnfinishedPromotion() *v1alpha2.RevisionStatus {
 // rollback: afterwards there is no previous revision, and the next promotion has another digest.
 //
 // If the Deployment no longer has the previous revision, redeployPreviousIfRequested handles the request.
-//
-//guard:i1
 func (s *State) rollBackIfRequested() (started bool) {
 	if s.Active == nil || s.Previous == nil {
 		return false

@@ -99,8 +99,6 @@ func (s *State) updateIdleLimit(active, idle *world.Instance) {
 }
 
 // idleColorMayYield reports whether the idle color neither has traffic, nor is about to get it in a rollback.
-//
-//guard:i3
 func (s *State) idleColorMayYield() bool {
 	activeIsFailing := s.Active.UnreadyTime != nil || s.Active.FailureTime != nil
 	mayRollBackSoon := s.KeepsPrevious() && activeIsFailing

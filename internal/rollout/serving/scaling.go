@@ -29,8 +29,6 @@ func (s *State) activeInstances() []*world.Instance {
 }
 
 // hasActiveContent reports whether one of the activeInstances is as the operator has written it for the active revision.
-//
-//guard:i2
 func (s *State) hasActiveContent(instance *world.Instance) bool {
 	if instance.Slot.IsInPlace() {
 		return s.InPlace.HasActiveContent(instance.Slot)
@@ -39,8 +37,6 @@ func (s *State) hasActiveContent(instance *world.Instance) bool {
 }
 
 // IntactInstances returns the instances that have the content of the active or the previous revision.
-//
-//guard:i1
 func (s *State) IntactInstances() []*world.Instance {
 	intact := slices.DeleteFunc(s.activeInstances(), func(d *world.Instance) bool { return !s.hasActiveContent(d) })
 	if s.Previous != nil && s.in.EnvironmentIsUnchanged(s.Previous.RevisionStatus) {
@@ -78,8 +74,6 @@ func (s *State) scaleBothColorsToZero() {
 
 // retirePreviousIfDue gives up the Pods of the previous revision, scaleDownDelaySeconds after the observation. A
 // previous revision without blue/green workloads has no Pods, and stays the rollback target.
-//
-//guard:i2
 func (s *State) retirePreviousIfDue() {
 	if s.Active == nil {
 		if s.trafficIsSettled() && s.canceledSwitchIsHarmless() {
@@ -134,16 +128,12 @@ func (s *State) retirePrevious() {
 
 // A slow process of the operator can still write a switch that its successor has canceled. canceledSwitchIsHarmless
 // reports whether no such write can happen any more, and whether none still has an effect on the endpoints.
-//
-//guard:i2
 func (s *State) canceledSwitchIsHarmless() bool {
 	return s.traffic.AllCanceledSwitchesAreFenced() && !s.traffic.CanceledSwitchMayStillRoute()
 }
 
 // scaleDownIdleColor scales the idle color to zero when nothing needs its Pods. The Pods of a revision that failed, or
 // that people stopped, get abortScaleDownDelaySeconds. Their clients reconnect only when these Pods terminate.
-//
-//guard:i2
 func (s *State) scaleDownIdleColor(idleUse effect.IdleColorUse) {
 	if !s.mayScaleDownIdleColor(idleUse) {
 		return
@@ -155,7 +145,6 @@ func (s *State) scaleDownIdleColor(idleUse effect.IdleColorUse) {
 	}
 }
 
-//guard:i2
 func (s *State) scaleDownIfUnneeded(idle *world.Instance, idleUse effect.IdleColorUse) {
 
 	isUnused := idleUse.Candidate == ""
@@ -176,8 +165,6 @@ func (s *State) scaleDownIfUnneeded(idle *world.Instance, idleUse effect.IdleCol
 }
 
 // answersNothingWell reports whether the default delay would only keep clients with open connections on failed Pods.
-//
-//guard:i2
 func answersNothingWell(in *world.World, idle *world.Instance) bool {
 	rolledBack := in.Release.Status.RolledBack
 	hasFailedTotally := rolledBack != nil && rolledBack.Evidence.AllPodsFailed && rolledBack.RevisionHash == idle.RevisionHash
@@ -186,8 +173,6 @@ func answersNothingWell(in *world.World, idle *world.Instance) bool {
 
 // endOfAbortDelay returns when the Pods of a revision may end that has failed at some time. Proxies need the delay to drop
 // these Pods. With an overlap, they begin only at the second switch, so the delay counts from there.
-//
-//guard:i2
 func (s *State) endOfAbortDelay(since time.Time) time.Time {
 	if sw := s.traffic.Switch; sw != nil && sw.Reason == v1alpha2.SwitchEndOverlap {
 		if sw.PatchTime != nil && sw.PatchTime.After(since) {
@@ -198,8 +183,6 @@ func (s *State) endOfAbortDelay(since time.Time) time.Time {
 }
 
 // mayScaleDownIdleColor reports whether neither a rollback nor a switch needs the Pods of the idle color.
-//
-//guard:i2
 func (s *State) mayScaleDownIdleColor(idleUse effect.IdleColorUse) bool {
 	hasNoRevision := s.Active == nil && idleUse.Candidate == ""
 	runsPrevious := s.Previous != nil && s.Previous.Color == idleUse.Idle
@@ -215,8 +198,6 @@ func (s *State) mayScaleDownIdleColor(idleUse effect.IdleColorUse) bool {
 }
 
 // scalePreviousDeployments gives the previous revision as many Pods as the active one, so that it can take a rollback.
-//
-//guard:i2
 func (s *State) scalePreviousDeployments(idleUse effect.IdleColorUse) {
 	previous := s.Previous
 	if s.Active == nil || previous == nil || s.isSwitching() {
@@ -243,8 +224,6 @@ func (s *State) scalePreviousDeployments(idleUse effect.IdleColorUse) {
 }
 
 // syncActiveDeployments scales and restarts the Deployments of the active revision, and restores those that were modified or deleted.
-//
-//guard:i2
 func (s *State) syncActiveDeployments() {
 	for _, deployment := range s.activeInstances() {
 		replicas := s.Replicas(deployment.Slot.Workload)
@@ -269,8 +248,6 @@ func (s *State) syncActiveDeployments() {
 
 // restoreActiveDeployment writes the approved template again. Running Pods serve until their replacements are ready. If the Deployment
 // is gone during the observation or after a change of the spec, the operator prefers a rollback, which is faster.
-//
-//guard:i1
 func (s *State) restoreActiveDeployment(deployment *world.Instance) {
 	const deleted = "The active Deployment was deleted"
 	active := s.Active

@@ -36,8 +36,6 @@ func (s *State) completeListedServices() {
 // forgetDeletedServices removes a Service from the active revision if people deleted it with approval, or created it again
 // with other ports. Only the approval frees the name. Without it, the status keeps the hash of the approved ports, and the
 // Service selects nothing.
-//
-//guard:i1
 func (s *State) forgetDeletedServices() {
 	active := s.Active
 	if active == nil {
@@ -72,8 +70,6 @@ func (s *State) forgetDeletedServices() {
 // routeNewServices routes new Services of the spec to the active revision. Users rely on such a Service from this moment on, so it
 // gets the same protection as an approved one, until a promotion removes it. So does a Service that a promotion has removed, and
 // that the spec lists again.
-//
-//guard:i1
 func (s *State) routeNewServices() {
 	active := s.Active
 	if active == nil {
@@ -113,8 +109,6 @@ func (s *State) routeNewServices() {
 }
 
 // protectService adds a Service with its current ports to the active revision. Package evidence then adds an AuditRecord.
-//
-//guard:i1
 func (s *State) protectService(ref v1alpha2.ServiceRef, svc *world.Service) {
 	active := s.Active
 	if !active.Routes(ref.Name) {
@@ -130,8 +124,6 @@ func (s *State) protectService(ref v1alpha2.ServiceRef, svc *world.Service) {
 }
 
 // mayRouteNewServices reports whether the last switch is over, so that a switch for new Services can begin.
-//
-//guard:i1
 func (s *State) mayRouteNewServices() bool {
 	if s.isSwitching() || !s.traffic.AllCanceledSwitchesAreFenced() {
 		return false
@@ -226,8 +218,6 @@ func (s *State) countRecentRepairs() (repairs int, firstExpiry time.Time) {
 }
 
 // endOverlapIfDue makes the Services select only the active color, overlapSeconds after they began to select both.
-//
-//guard:i4
 func (s *State) endOverlapIfDue() {
 	sw := s.traffic.Switch
 	if s.Active == nil || sw == nil || sw.PatchTime == nil {

@@ -19,8 +19,6 @@ import (
 // or the request is withdrawn, the workload starts again.
 
 // stopFailedWorkloads updates status.active.stopped. syncActiveDeployments then scales the Deployments.
-//
-//guard:i2
 func (s *State) stopFailedWorkloads() {
 	active := s.Active
 	if active == nil || s.isSwitching() {
@@ -64,16 +62,12 @@ func resetCrashBackoff(out *effect.Output, target world.Environment, before time
 }
 
 // mayLackResource is false if the Pods of a rollback's target cannot even start, for example without their image or ServiceAccount.
-//
-//guard:i2
 func mayLackResource(target *world.Instance) bool {
 	runsUnready := func(pod world.Pod) bool { return !pod.Ready && (pod.HasFailed() || pod.Trouble == "") }
 	return target.PodsWithoutCapacity() > 0 || slices.ContainsFunc(target.CurrentPods(), runsUnready)
 }
 
 // endOfStop gives the target the progress deadline only while it is still starting.
-//
-//guard:i2
 func (s *State) endOfStop() time.Time {
 	limit := world.Seconds(s.Active.ProgressDeadlineSeconds)
 	if slices.ContainsFunc(s.in.InColors(s.Active.Color.Other()).Pods(), world.Pod.HasFailed) {
@@ -83,8 +77,6 @@ func (s *State) endOfStop() time.Time {
 }
 
 // isStopped reports whether an active Deployment should have no Pods, until the traffic has left it.
-//
-//guard:i2
 func (s *State) isStopped(deployment *world.Instance) bool {
 	stopped := s.Active.Stopped
 	if stopped == nil || stopped.Replicas[deployment.Slot.Workload] == 0 || s.in.HasPassed(s.endOfStop()) {
@@ -97,8 +89,6 @@ func (s *State) isStopped(deployment *world.Instance) bool {
 }
 
 // failuresOfStoppedWorkloads keeps an automatic rollback due, although the Pods that showed the failure are gone.
-//
-//guard:i11
 func (s *State) failuresOfStoppedWorkloads() []health.Failure {
 	stopped := s.Active.Stopped
 	if stopped == nil || stopped.Evidence.Message == "" || s.in.IsScaledToZero() {

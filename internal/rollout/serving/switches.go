@@ -32,8 +32,6 @@ func (s *State) followCompletedSwitch() {
 }
 
 // followPromotion makes the candidate the active revision, which begins its observation.
-//
-//guard:i2
 func (s *State) followPromotion(sw *v1alpha2.SwitchStatus) {
 	var record v1alpha2.HealthRecord
 	if replaced := s.Active; replaced != nil {
@@ -61,8 +59,6 @@ func (s *State) followPromotion(sw *v1alpha2.SwitchStatus) {
 
 // failsOnItsOwn reports whether the revision that a promotion replaces fails, and the candidate is not a suspect. A candidate can
 // overload a shared database before it gets any traffic.
-//
-//guard:i11
 func (s *State) failsOnItsOwn(replaced *v1alpha2.ActiveStatus) bool {
 	pods := health.Assess(s.in, s.describeForHealth(&replaced.RevisionStatus, s.environment()), health.Revision{})
 	if len(pods.Failures) > 0 {
@@ -77,8 +73,6 @@ func (s *State) failsOnItsOwn(replaced *v1alpha2.ActiveStatus) bool {
 
 // followRollback makes the earlier revision active again, and notes which revision failed. The operator observes the
 // earlier revision, but has no rollback target for it: a rollback does not make an even older revision available.
-//
-//guard:i2
 func (s *State) followRollback(sw *v1alpha2.SwitchStatus) {
 	next := &v1alpha2.ActiveStatus{RevisionStatus: *sw.To.DeepCopy(), Epoch: sw.Epoch, StartTime: s.in.Timestamp()}
 	s.cancelRestart(&next.RevisionStatus)
@@ -114,8 +108,6 @@ func (s *State) followRestore(sw *v1alpha2.SwitchStatus) {
 // The operator sometimes writes the approved template of the active revision again, for example at a restart. Other
 // admission controllers can then change that template. acceptChangesOfAdmission trusts them, as long as the images stay
 // the same.
-//
-//guard:i1
 func (s *State) acceptChangesOfAdmission() {
 	active := s.Active
 	if active != nil && s.environment().All(func(d *world.Instance) bool { return wasWrittenFrom(s.in, &active.RevisionStatus, d) }) {
@@ -124,8 +116,6 @@ func (s *State) acceptChangesOfAdmission() {
 }
 
 // wasWrittenFrom reports whether a Deployment has a template of a revision, or the result of the operator's own write of one.
-//
-//guard:i1
 func wasWrittenFrom(in *world.World, promoted *v1alpha2.RevisionStatus, deployment *world.Instance) bool {
 	approved := in.EnvironmentOf(promoted).HashOf(deployment, promoted.TemplateHash)
 	write := in.LastTemplateWrite(deployment)

@@ -23,8 +23,6 @@ import (
 
 // awaitsInPlaceBackends starts the in-place workloads to which a rollback moves a Service, and reports whether one of them still lacks a
 // ready Pod. The rollback does not wait if that Service has no Pods to lose, or if the strategy Recreate forbids the overlap.
-//
-//guard:i4
 func (s *State) awaitsInPlaceBackends(target *v1alpha2.RevisionStatus) (waits bool) {
 	content := s.in.ContentOf(target)
 	handedOver := s.in.HandedOverSlots(s.Active)
@@ -62,8 +60,6 @@ func (s *State) awaitsInPlaceBackends(target *v1alpha2.RevisionStatus) (waits bo
 }
 
 // nextBackends returns the slots that a rollback waits for, and those to which an unfinished switch moves the Services.
-//
-//guard:i2
 func (s *State) nextBackends() []v1alpha2.Slot {
 	slots := slices.Clone(s.startedForRollback)
 	if sw := s.traffic.PatchingSwitch(); sw != nil {
@@ -98,8 +94,6 @@ func (s *State) mayNeedRollback() bool {
 }
 
 // formerBackends returns the in-place slots from which the last switch has moved a Service to another workload.
-//
-//guard:i2
 func (s *State) formerBackends() (slots []v1alpha2.Slot) {
 	var left *v1alpha2.RevisionStatus
 	switch stored := s.in.Release.Status.RolledBack; {
@@ -122,8 +116,6 @@ func (s *State) formerBackends() (slots []v1alpha2.Slot) {
 }
 
 // deleteStrayDeployments deletes the blue/green Deployments of workloads that the revision in their color does not have.
-//
-//guard:i2
 func (s *State) deleteStrayDeployments(idleUse effect.IdleColorUse) {
 	if s.isSwitching() || !s.canceledSwitchIsHarmless() {
 		return
@@ -141,8 +133,6 @@ func (s *State) deleteStrayDeployments(idleUse effect.IdleColorUse) {
 }
 
 // isNeeded reports whether a blue/green slot belongs to the revision that has its color, or that gets it next.
-//
-//guard:i2
 func (s *State) isNeeded(slot v1alpha2.Slot, idleUse effect.IdleColorUse) bool {
 	switch {
 	case s.Active == nil: // The copy of the adopted Pods has only workloads of the spec.

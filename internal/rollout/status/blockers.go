@@ -51,8 +51,6 @@ const briefSeconds = 10
 
 // Each step of a candidate, and each start of the operator, causes some routine work that ends long before people can act. Reporting it
 // would double the writes of the status. withoutBriefWaits leaves it out at first, unless the candidate waits for nothing else.
-//
-//guard:i13
 func (r *report) withoutBriefWaits(waits []*effect.Wait) []*effect.Wait {
 	cand := r.status.Candidate
 	lastProgress := cmp.Or(cand.TestTime, cand.ReadyTime, &cand.StartTime).Time

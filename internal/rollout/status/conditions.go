@@ -104,8 +104,6 @@ func reportUnobserved(release *v1alpha2.Release, reason, message, waitingFor str
 
 // listUncountedVotes adds the votes that have arrived since the last decision, so that each approver can see that their vote was
 // received.
-//
-//guard:i16
 func (r *report) listUncountedVotes() {
 	for _, slot := range receipt.Slots(r.in.Release.Annotations, v1alpha2.VotePrefix) {
 		isListed := slices.ContainsFunc(r.status.Votes, func(vote v1alpha2.VoteStatus) bool { return vote.Key == slot })

@@ -16,8 +16,6 @@ import (
 // cancelSwitch ends a promotion that was interrupted before any traffic moved, for example by a crash. The
 // approvals and the candidate can have changed since. If a Service was deleted meanwhile, that Service may have
 // switched before, so a break-glass still needs its review.
-//
-//guard:i7
 func (t *State) cancelSwitch(sw *v1alpha2.SwitchStatus) {
 	sw.CancelTime = t.in.MicroTimestamp()
 	sw.Message = "The switch was interrupted before any traffic moved. The operator checks everything again"
@@ -108,8 +106,6 @@ const (
 
 // IsBackingOff reports whether the next promotion has to wait, because the last ones were canceled. For
 // example, another admission policy can deny each of them.
-//
-//guard:i18
 func (t *State) IsBackingOff() bool {
 	return !t.in.HasPassed(t.retryTime()) && t.triesSinceActiveSwitch() >= quickTries
 }

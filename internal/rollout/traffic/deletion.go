@@ -11,8 +11,6 @@ import (
 )
 
 // FinishForDeletion notes in the status how far a promotion got before the Release was deleted. It writes no Service.
-//
-//guard:i17
 func FinishForDeletion(in *world.World) State {
 	t := FromStatus(in)
 	sw := t.SwitchInFlight()
@@ -30,8 +28,6 @@ func FinishForDeletion(in *world.World) State {
 }
 
 // DrainedTime returns until when a deletion waits, because nodes may still send traffic to the other color. It can be zero.
-//
-//guard:i4
 func (t *State) DrainedTime() time.Time {
 	sw := t.Switch
 	until := t.forwardsUntil()

@@ -14,8 +14,6 @@ import (
 
 // IsNarrowingSelectors reports whether a Service has yet to select only the adopted Pods. Until then, a new Pod with their labels
 // would get traffic.
-//
-//guard:i1
 func (t *State) IsNarrowingSelectors() bool { return t.narrowingSelectors }
 
 // selectorOfOldPods returns the selector with which a Service reaches only the Pods of the adopted Deployment, or nil if it
@@ -32,8 +30,6 @@ func selectorOfOldPods(adopted *v1alpha2.AdoptedStatus, svc *world.Service) map[
 // Before its first promotion, a Service selects the Pods of the adopted Deployment by labels that the candidate has too.
 // narrowSelectorIfNeeded adds the pod-template-hash of these old Pods to the selector, so the Service keeps its endpoints
 // and gets no new ones. It reports whether the Service still lacks that selector.
-//
-//guard:i1
 func (t *State) narrowSelectorIfNeeded(adopted *v1alpha2.AdoptedStatus, svc *world.Service) bool {
 	narrowed := selectorOfOldPods(adopted, svc)
 	if narrowed[servicespec.HashLabel] == "" {
@@ -116,8 +112,6 @@ func (t *State) manifestKeysAfter(sw *v1alpha2.SwitchStatus, svc *world.Service)
 
 // orphanService returns a Service that the spec no longer names to its team, with the selector and the ports of its manifest. An
 // unrouted Service keeps selecting nothing if it would otherwise select the candidate.
-//
-//guard:i1
 func (t *State) orphanService(svc *world.Service) {
 	if svc.Manifest.NodePorts != nil {
 		t.out.DoLater(effect.NewChangeNodePorts(svc))

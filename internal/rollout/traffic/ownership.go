@@ -152,8 +152,6 @@ func (t *State) isTakingBack(svc *world.Service) bool {
 }
 
 // takeOwnership takes ownership of the Services before they select any revision.
-//
-//guard:i1
 func (t *State) takeOwnership(adopted *v1alpha2.AdoptedStatus) {
 	for i := range t.in.Services {
 		svc := &t.in.Services[i]
@@ -190,8 +188,6 @@ func (t *State) takeOwnership(adopted *v1alpha2.AdoptedStatus) {
 //	app=old   any         the operator takes ownership, and keeps the selector
 //	app=shop  none        the operator takes ownership, and makes the Service select nothing
 //	app=shop  other Pods  the Release stalls with the reason SelectorConflict
-//
-//guard:i1
 func (t *State) takeOwnershipOf(adopted *v1alpha2.AdoptedStatus, svc *world.Service) {
 	selectsAllowedColor := svc.Color != "" && t.in.MayServe(t.active, svc.Color)
 	matchesCandidate := t.selectsCandidate(svc.Selector) || t.reachesUnpromotedColor(svc)
@@ -233,8 +229,6 @@ func (t *State) hasAdoptedPodsFor(svc *world.Service) bool {
 
 // selectsUnpromotedInPlace reports whether an unfinished promotion has switched a Service to an in-place workload, and the Service
 // may have its own selector again. That workload can end, while the old Pods of its Deployment still run.
-//
-//guard:i4
 func (t *State) selectsUnpromotedInPlace(svc *world.Service) bool {
 	if t.hasStartedWorkload(svc) && len(t.in.SourceOf(svc.Workload).ReplicaSets) == 0 {
 		return false
@@ -262,8 +256,6 @@ func (t *State) unrouteService(svc *world.Service) {
 }
 
 // selectsBlueOrGreen reports whether a Service selects one color, and not the adopted Deployment.
-//
-//guard:i1
 func selectsBlueOrGreen(svc *world.Service) bool {
 	return svc.Color != "" && svc.Color != v1alpha2.Adopted
 }

@@ -15,8 +15,6 @@ import (
 )
 
 // updateSwitch updates status.switch from the state of the Services. If no case applies, RunSwitch patches the remaining Services.
-//
-//guard:i12
 func (t *State) updateSwitch() {
 	sw := t.SwitchInFlight()
 	if sw == nil {
@@ -40,8 +38,6 @@ func (t *State) updateSwitch() {
 
 // switchedServices reports whether all, and whether some, Services of a switch select the target. If every Service has been
 // deleted, all is true and some is false. So a switch is complete only if both are true.
-//
-//guard:i22
 func (t *State) switchedServices(sw *v1alpha2.SwitchStatus) (all, some bool) {
 	all = true
 	// If no Service can show that the switch has happened, it has happened unless its AuditRecord is still missing.
@@ -168,22 +164,16 @@ const forwardingDelay = 3 * time.Second
 
 // CanReach reports whether a color can still get traffic. If so, its Pods must stay. This is the
 // case while a Service selects it or has endpoints in it, and until the nodes follow.
-//
-//guard:i2
 func (t *State) CanReach(color v1alpha2.Color) bool {
 	return t.in.ColorIsInUse(color) || t.HasJustLeft(color)
 }
 
 // HasJustLeft reports whether traffic left a color so recently that nodes may still send some.
-//
-//guard:i2
 func (t *State) HasJustLeft(color v1alpha2.Color) bool {
 	return !t.in.HasPassed(t.forwardsUntil()) && *t.Switch.From == color
 }
 
 // forwardsUntil returns until when nodes may send traffic to the color that the last switch left, or zero.
-//
-//guard:i2
 func (t *State) forwardsUntil() time.Time {
 	sw := t.Switch
 	if sw == nil || sw.SettleTime == nil {

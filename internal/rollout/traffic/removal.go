@@ -21,8 +21,6 @@ import (
 //	the observation ends  is deleted by the operator, because the Helm release no longer has it
 
 // manageRemovals tells people and tools which Services they may delete, and deletes those that a tool has left.
-//
-//guard:i2
 func (t *State) manageRemovals() {
 	for i := range t.in.Services {
 		svc := &t.in.Services[i]
@@ -53,8 +51,6 @@ func (t *State) manageRemovals() {
 
 // isDeletable reports whether people may delete a Service without a further role. They may if the approved spec no longer
 // names it, or if it belongs to an in-place or optional workload that has never been promoted.
-//
-//guard:i2
 func (t *State) isDeletable(svc *world.Service) bool {
 	isInSpec := v1alpha2.HasService(t.in.Spec.Written.Services, svc.Name)
 	if t.active != nil && slices.Contains(t.active.RemovedServices, svc.Name) {

@@ -16,8 +16,6 @@ import (
 )
 
 // storeBreakGlassUse stores in the status who used break-glass for a switch, and that another user has to review it.
-//
-//guard:i1
 func (t *State) storeBreakGlassUse(sw *v1alpha2.SwitchStatus, request *approval.BreakGlassRequest) {
 	sw.To.BreakGlassID = request.ID
 	sw.BreakGlass = &v1alpha2.BreakGlassUse{
@@ -60,8 +58,6 @@ func (t *State) indexOfPendingReview(id string) int {
 
 // currentAuthors returns the authors of a digest together with the contributors of the candidate, if the candidate has that digest.
 // It also reads the attestations of this decision, because an attestation can arrive after the break-glass, and together with a review.
-//
-//guard:i6
 func currentAuthors(in *world.World, digest string, authors []string) []string {
 	candidate := in.Release.Status.Candidate
 	switch {
@@ -75,8 +71,6 @@ func currentAuthors(in *world.World, digest string, authors []string) []string {
 }
 
 // inheritPendingReviews gives a new Release the pending reviews of a deleted Release with the same name. Its first status has them.
-//
-//guard:i17
 func (t *State) inheritPendingReviews() {
 	if t.in.Release.HasOwnStatus() {
 		return
@@ -100,8 +94,6 @@ func withContributors(authors []string, contributors []v1alpha2.Contributor) []s
 
 // RequireReviewOfStart requires a review if break-glass starts code of the candidate in one of these actions. The review
 // is required even if the candidate is aborted before the switch.
-//
-//guard:i21
 func RequireReviewOfStart(t State, candidate *v1alpha2.CandidateStatus, actions []effect.Action) State {
 	start := effect.FindVerifyGate(actions)
 	if start == nil || start.BreakGlass == nil {
@@ -126,8 +118,6 @@ func RequireReviewOfStart(t State, candidate *v1alpha2.CandidateStatus, actions 
 }
 
 // forgetReview removes the review of a canceled switch, unless its use of break-glass has started code, or may have moved traffic.
-//
-//guard:i21
 func (t *State) forgetReview(use *v1alpha2.BreakGlassUse, mayHaveMoved bool) {
 	i := t.indexOfPendingReview(use.ID)
 	switch {
@@ -164,8 +154,6 @@ func (t *State) updatePendingReviews() {
 }
 
 // ReviewOf returns the review of a use of break-glass by an eligible person, or nil.
-//
-//guard:i1
 func ReviewOf(in *world.World, pending v1alpha2.PendingReview) *approval.BreakGlassReview {
 	for _, review := range in.BreakGlassReviews {
 		if review.Invalid != "" || review.ID == "" || review.ID != pending.ID {

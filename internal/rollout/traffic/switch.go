@@ -74,8 +74,6 @@ func (t *State) nextEpoch() int64 {
 //
 // For example, switch 5 goes to green, but Service shop has epoch 5 and selects blue. The API server would deny a patch
 // with epoch 5. So the switch continues with epoch 6, and keeps 5 as its firstEpoch, which its AuditRecord names.
-//
-//guard:i2
 func (t *State) renumberIfServiceChanged(sw *v1alpha2.SwitchStatus) {
 	if t.serviceChangedAfter(sw) == nil {
 		return
@@ -93,8 +91,6 @@ func (t *State) serviceChangedAfter(sw *v1alpha2.SwitchStatus) *world.Service {
 }
 
 // shiftTraffic switches the Services that do not select the target yet.
-//
-//guard:i12
 func (t *State) shiftTraffic(sw *v1alpha2.SwitchStatus, validUntil time.Time) {
 	_, some := t.switchedServices(sw)
 	hasNoServices := len(sw.To.Services) == 0
@@ -156,8 +152,6 @@ func (t *State) patchOrder(sw *v1alpha2.SwitchStatus, service string) int {
 }
 
 // addServiceToShift adds a Service to the action, with the keys of its manifest that the selector keeps, its slot, and its new ports.
-//
-//guard:i12
 func (t *State) addServiceToShift(shift *effect.ShiftTraffic, sw *v1alpha2.SwitchStatus, svc *world.Service) {
 	shift.Services = append(shift.Services, svc.Seen())
 	if keys := t.manifestKeysAfter(sw, svc); keys != nil {

@@ -13,14 +13,11 @@ import (
 	"github.com/countersign/countersign/internal/rollout/world"
 )
 
-//guard:i25
 func (v *State) stateOf(instance *world.Instance, pod *world.Pod) v1alpha2.ContentState {
 	return v1alpha2.StateOfContent(v.status.PodContent, instance.Slot.Workload, pod.ContentHash)
 }
 
 // record sets the state of some content. Promoted content stays promoted, also if a candidate has it again.
-//
-//guard:i25
 func (v *State) record(workload, hash string, state v1alpha2.ContentState) {
 	entry := world.Find(v.status.PodContent, func(c *v1alpha2.PodContent) bool { return c.Workload == workload && c.Hash == hash })
 	switch {
@@ -32,7 +29,6 @@ func (v *State) record(workload, hash string, state v1alpha2.ContentState) {
 	}
 }
 
-//guard:i25
 func (v *State) recordIfNew(workload, hash string, state v1alpha2.ContentState) {
 	if v1alpha2.StateOfContent(v.status.PodContent, workload, hash) == "" {
 		v.record(workload, hash, state)
@@ -40,8 +36,6 @@ func (v *State) recordIfNew(workload, hash string, state v1alpha2.ContentState) 
 }
 
 // recordPromotedContent adds what the active revision runs, and the color of the previous one.
-//
-//guard:i25
 func (v *State) recordPromotedContent() {
 	active := v.status.Active
 	if active == nil {
@@ -66,8 +60,6 @@ func (v *State) recordPromotedContent() {
 }
 
 // recordApprovedContent revokes all approvals but those of the Pods that the candidate has been permitted to start.
-//
-//guard:i21
 func (v *State) recordApprovedContent(gateIsClosed bool) {
 	for i := range v.status.PodContent {
 		if entry := &v.status.PodContent[i]; entry.State == v1alpha2.ContentApproved {
@@ -92,8 +84,6 @@ func (v *State) recordApprovedContent(gateIsClosed bool) {
 }
 
 // recordAdoptedContent adds the Pods of the Deployments that an earlier Release has left, and that an in-place update will replace.
-//
-//guard:i25
 func (v *State) recordAdoptedContent() {
 	for i := range v.in.Instances {
 		if instance := &v.in.Instances[i]; instance.Abandoned || (instance.Digest != "" && v.in.IsFromBackup(instance)) {
@@ -103,8 +93,6 @@ func (v *State) recordAdoptedContent() {
 }
 
 // recordRestoredContent continues the ledger of a deleted Release. For a backup, an administrator has vouched for the Pods that serve.
-//
-//guard:i25
 func (v *State) recordRestoredContent(completed *v1alpha2.SwitchStatus) {
 	if completed.Reason != v1alpha2.SwitchRestore {
 		return
@@ -119,7 +107,6 @@ func (v *State) recordRestoredContent(completed *v1alpha2.SwitchStatus) {
 	}
 }
 
-//guard:i25
 func (v *State) adoptPodsOf(instance *world.Instance) {
 	v.recordIfNew(instance.Slot.Workload, instance.RevisionHash, v1alpha2.ContentPromoted)
 	for _, pod := range instance.Pods {
@@ -129,8 +116,6 @@ func (v *State) adoptPodsOf(instance *world.Instance) {
 
 // forgetContentWithoutPods drops the entries that no Pod has, and that no Deployment can start again. It runs only with a switch, which
 // writes the status anyway.
-//
-//guard:i25
 func (v *State) forgetContentWithoutPods() {
 	v.status.PodContent = slices.DeleteFunc(v.status.PodContent, func(content v1alpha2.PodContent) bool {
 		mayRunIt := func(instance *world.Instance) bool {

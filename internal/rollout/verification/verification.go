@@ -74,8 +74,6 @@ func (v *State) Output() effect.Output { return v.out }
 func (v *State) FillStatus(status *v1alpha2.ReleaseStatus) { status.PodContent = v.status.PodContent }
 
 // Verify updates the ledger, and checks each Pod against it. gateIsClosed is true if the candidate must not run approved code.
-//
-//guard:i25
 func Verify(in *world.World, services traffic.State, active serving.State, cand candidate.State, gateIsClosed bool) State {
 	v := FromStatus(in)
 	services.FillStatus(&v.status)
@@ -121,8 +119,6 @@ const (
 )
 
 // verifyEndpoints terminates the unapproved Pods behind the Services. If it cannot be sure about a Pod, it only reports it.
-//
-//guard:i25
 func (v *State) verifyEndpoints() {
 	var services []endpoints.Service
 	for _, svc := range v.ownServices() {
@@ -157,8 +153,6 @@ func (v *State) verifyEndpoints() {
 }
 
 // terminateSurvivors terminates the Pods that the operator has stopped through their Deployment, and that are still there.
-//
-//guard:i21
 func (v *State) terminateSurvivors(instance *world.Instance) {
 	for i := range instance.Pods {
 		pod := &instance.Pods[i]
@@ -184,8 +178,6 @@ func (v *State) terminateSurvivors(instance *world.Instance) {
 
 // shouldHaveBeenReplaced reports whether a Service still selects a Pod with earlier content, although the Pod is neither draining nor
 // waiting for an in-place update. With publishNotReadyAddresses, even a terminating Pod receives new connections.
-//
-//guard:i25
 func (v *State) shouldHaveBeenReplaced(instance *world.Instance, pod *world.Pod) bool {
 	active := v.status.Active
 	entry := world.Find(v.status.InPlaceWorkloads, func(entry *v1alpha2.InPlaceStatus) bool { return entry.Name == instance.Slot.Workload })
@@ -202,8 +194,6 @@ func (v *State) shouldHaveBeenReplaced(instance *world.Instance, pod *world.Pod)
 }
 
 // endOfDrain returns when the approved grace period of a Pod ends, if its deletion has requested a longer one. Otherwise it is zero.
-//
-//guard:i25
 func endOfDrain(pod *world.Pod) time.Time {
 	if pod.GracePeriod <= pod.DeclaredGracePeriod {
 		return time.Time{}
@@ -213,8 +203,6 @@ func endOfDrain(pod *world.Pod) time.Time {
 
 // selectorLabels returns the keys by which new Services select a workload that has started early. Until its promotion, such a Service has
 // the team's own selector, so a Pod would remain an endpoint without its routing labels.
-//
-//guard:i25
 func (v *State) selectorLabels(instance *world.Instance) (keys []string) {
 	for _, svc := range v.ownServices() {
 		own, ofOperator := servicespec.Split(svc.Selector)
@@ -225,14 +213,11 @@ func (v *State) selectorLabels(instance *world.Instance) (keys []string) {
 	return keys
 }
 
-//guard:i25
 func wantsPodsOf(instance *world.Instance, hash string) bool {
 	return instance.Exists && !instance.Foreign && instance.RevisionHash == hash && instance.Replicas > 0
 }
 
 // wasRemoved reports whether the active revision is known to lack a workload, and its Deployment has been deleted.
-//
-//guard:i25
 func (v *State) wasRemoved(instance *world.Instance) bool {
 	if instance.Exists || v.status.Active == nil {
 		return false
@@ -247,8 +232,6 @@ func (v *State) wasRemoved(instance *world.Instance) bool {
 
 // awaitsFirstDeployment reports whether the operator has yet to create an in-place Deployment. No update would replace the Pods that are
 // already in its slot. Their labels prove nothing, because tenants can change the template of an abandoned Deployment.
-//
-//guard:i25
 func (v *State) awaitsFirstDeployment(instance *world.Instance) bool {
 	isOwnAndTerminating := instance.IsTerminating() && !instance.Abandoned && !instance.Foreign
 	if instance.Exists || isOwnAndTerminating || !instance.Slot.IsInPlace() {
@@ -264,14 +247,11 @@ func (v *State) awaitsFirstDeployment(instance *world.Instance) bool {
 	return v.status.Candidate != nil || slices.ContainsFunc(v.status.InPlaceWorkloads, isThisWorkload)
 }
 
-//guard:i25
 func (v *State) activeRevisionIsLost() bool {
 	return v.status.Active != nil && v.in.StoredRevision(v.status.Active.Digest) == nil
 }
 
 // terminate also deletes the Pod's ReplicaSet if that would replace the Pod, and owns no Pod that has to stay.
-//
-//guard:i25
 func (v *State) terminate(instance *world.Instance, pod *world.Pod, graceSeconds int64, why string) {
 	if v.terminated.Has(pod.Name) {
 		return

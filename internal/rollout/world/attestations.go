@@ -15,8 +15,6 @@ import (
 
 // TraceProvenance returns all attested changes from the active revision to a candidate of the current spec. active can be nil.
 // The result is empty if no policy requires attestations.
-//
-//guard:i6
 func (w *World) TraceProvenance(c *v1alpha2.CandidateStatus, active *v1alpha2.ActiveStatus) provenance.Result {
 	if !approval.RequiresAttestations(w.Policies) {
 		return provenance.Result{}
@@ -33,8 +31,6 @@ func (w *World) PinAttested(pinned []string) []string {
 }
 
 // CodeReviews says which rules the reviews of the commits from the active revision to a candidate meet. back can be nil.
-//
-//guard:i6
 func (w *World) CodeReviews(
 	c *v1alpha2.CandidateStatus, active *v1alpha2.ActiveStatus, back *v1alpha2.RolledBackStatus,
 ) *v1alpha2.CodeReviews {
@@ -51,8 +47,6 @@ func (w *World) CodeReviews(
 }
 
 // attestationSubjects returns everything of a candidate that can have an attestation.
-//
-//guard:i6
 func (w *World) attestationSubjects(c *v1alpha2.CandidateStatus) (subjects []provenance.Subject) {
 	for _, image := range imageref.All(w.Spec, c.Images) {
 		s := provenance.ImageSubject(image)

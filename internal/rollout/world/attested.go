@@ -17,8 +17,6 @@ import (
 )
 
 // Manifests returns the normal form of the newest revision, to compare it with attestations.
-//
-//guard:i6
 func (w *World) Manifests() manifests.Live {
 	in := manifests.Input{Spec: w.Spec, Config: w.Config.Wanted, CheckTemplates: w.CheckTemplates, Ports: map[string][]corev1.ServicePort{}}
 	in.Routes = w.SpecServices()
@@ -40,8 +38,6 @@ func requiresManifests(p approval.Policy) bool {
 }
 
 // manifestsSubject describes the manifests of the newest revision for package provenance.
-//
-//guard:i6
 func (w *World) manifestsSubject() provenance.Subject {
 	live := w.Manifests()
 	name := manifests.SubjectName(w.Release.Namespace, w.Release.Name)
@@ -59,8 +55,6 @@ func (w *World) manifestsSubject() provenance.Subject {
 
 // FromGit returns what the matching attestations for some policies say about the newest revision. It ignores one that lacks
 // the commit of the active revision. Such an attestation can be old, and it does not name who chose that commit.
-//
-//guard:i6
 func (w *World) FromGit(active *v1alpha2.ActiveStatus, policies ...approval.Policy) (g authors.Attested) {
 	if !w.RequiresManifests() {
 		return g

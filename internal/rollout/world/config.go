@@ -35,8 +35,6 @@ type Original struct {
 
 // ChangedConfig returns the ConfigMaps and Secrets with other data than in the active revision. Before
 // the first promotion, those of the adopted Deployment are among them, because a rollback uses them.
-//
-//guard:i6
 func (w *World) ChangedConfig(active *v1alpha2.ActiveStatus) (changed []authors.ChangedObject) {
 	had := map[v1alpha2.ConfigRef]v1alpha2.ConfigSnapshot{}
 	if active != nil {
@@ -63,8 +61,6 @@ func (w *World) ChangedConfig(active *v1alpha2.ActiveStatus) (changed []authors.
 }
 
 // promotedRevisionHas reports whether the active or the previous revision has the data of a ConfigMap or Secret.
-//
-//guard:i6
 func (w *World) promotedRevisionHas(active *v1alpha2.ActiveStatus, ref v1alpha2.ConfigRef) bool {
 	revisions := w.Release.Status.PromotedRevisions()
 	if active != nil { // this decision may have promoted it
@@ -103,8 +99,6 @@ func (w *World) CopyOf(c v1alpha2.ConfigSnapshot) *Copy {
 }
 
 // CopyIsUsable reports whether a snapshot exists, has the expected data and is in use.
-//
-//guard:i1
 func (w *World) CopyIsUsable(c v1alpha2.ConfigSnapshot) bool {
 	have := w.CopyOf(c)
 	if have == nil || have.Foreign || have.Unused {

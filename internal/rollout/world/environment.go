@@ -26,8 +26,6 @@ type Size func(workload string) int32
 func Uniform(pods int32) Size { return func(string) int32 { return pods } }
 
 // EnvironmentFor returns the Deployments that some workloads have in a color, including those that do not exist.
-//
-//guard:i8
 func (w *World) EnvironmentFor(workloads []v1alpha2.Workload, color v1alpha2.Color) (environment Environment) {
 	for i := range workloads {
 		if workloads[i].Strategy == v1alpha2.BlueGreen {
@@ -43,8 +41,6 @@ func (w *World) EnvironmentOf(promoted *v1alpha2.RevisionStatus) Environment {
 }
 
 // NewestEnvironment returns the environment that the spec has in a color.
-//
-//guard:i8
 func (w *World) NewestEnvironment(color v1alpha2.Color) (environment Environment) {
 	for i := range w.Spec.Workloads {
 		if workload := &w.Spec.Workloads[i]; workload.Strategy == v1alpha2.BlueGreen {
@@ -55,8 +51,6 @@ func (w *World) NewestEnvironment(color v1alpha2.Color) (environment Environment
 }
 
 // InColors returns whatever exists in some colors, of any revision: each slot that has a Deployment or Pods.
-//
-//guard:i2
 func (w *World) InColors(colors ...v1alpha2.Color) (occupied Environment) {
 	for i := range w.Instances {
 		instance := &w.Instances[i]
@@ -141,16 +135,12 @@ func (e Environment) Pods() (pods []Pod) {
 }
 
 // IsComplete reports whether each Deployment has at least its size in available Pods, and only Pods of its newest template.
-//
-//guard:i1
 func (e Environment) IsComplete(size Size) bool {
 	return e.All(func(d *Instance) bool { return d.IsComplete(size(d.Slot.Workload)) })
 }
 
 // HasOnlyNewestTemplate reports whether no earlier ReplicaSet has or wants Pods, except terminating ones. Only a Pod proves that the
 // newest ReplicaSet exists, because a quota can reject it.
-//
-//guard:i1
 func (e Environment) HasOnlyNewestTemplate() bool {
 	return e.All(func(d *Instance) bool { return d.IsComplete(0) && d.Updated >= min(1, d.Replicas) })
 }
@@ -165,15 +155,11 @@ func (e Environment) WantsPods() bool { return e.All(func(d *Instance) bool { re
 func (e Environment) Foreign() *Instance { return e.Find(func(d *Instance) bool { return d.Foreign }) }
 
 // Runs reports whether each Deployment belongs to the Release, and was written for a revision.
-//
-//guard:i2
 func (e Environment) Runs(revisionHash string) bool {
 	return e.All(func(d *Instance) bool { return d.IsManaged() && d.RevisionHash == revisionHash })
 }
 
 // TemplateHash identifies the Pod templates as the API server stores them.
-//
-//guard:i1
 func (e Environment) TemplateHash() string {
 	var hashes []string
 	for _, d := range e.sortedByName() {
@@ -183,8 +169,6 @@ func (e Environment) TemplateHash() string {
 }
 
 // HashOf returns the hash of one Deployment within an earlier result of TemplateHash. It is empty if that has no such hash.
-//
-//guard:i1
 func (e Environment) HashOf(deployment *Instance, templateHash string) string {
 	hashes := strings.Split(templateHash, ",")
 	i := slices.IndexFunc(e.sortedByName(), func(d *Instance) bool { return d.Slot == deployment.Slot })
@@ -225,8 +209,6 @@ func (e Environment) OutdatedPod(matches func(Pod) bool) *Pod {
 
 // Lookalike returns a Pod that the environment's Services would select, although it does not run the content of its Deployment, or nil.
 // For example, the same spec can be deployed again after its image tag has moved.
-//
-//guard:i1
 func (e Environment) Lookalike() *Pod {
 	for _, d := range e {
 		if pod := d.OutdatedPod(func(pod Pod) bool { return !pod.Ended && pod.ContentHash == d.RevisionHash }); pod != nil {
@@ -238,15 +220,11 @@ func (e Environment) Lookalike() *Pod {
 
 // RunningOutdatedPod returns a Pod of an earlier revision that has yet to be deleted, or a Lookalike, or nil. Other terminating Pods
 // do not matter, because the Services select the revision.
-//
-//guard:i1
 func (e Environment) RunningOutdatedPod() *Pod {
 	return cmp.Or(e.Lookalike(), e.OutdatedPod(func(pod Pod) bool { return !pod.Ended && !pod.Terminating }))
 }
 
 // OutdatedPodInOverlap returns a Pod of an earlier revision that a Service would reach if it selected both colors, or nil.
-//
-//guard:i4
 func (w *World) OutdatedPodInOverlap() *Pod {
 	return w.InColors(v1alpha2.Blue, v1alpha2.Green).OutdatedPod(func(pod Pod) bool { return !pod.Ended && pod.IsRoutable })
 }
@@ -258,8 +236,6 @@ func (w *World) NextSwitchMayOverlap() bool {
 }
 
 // EnvironmentIsUnchanged reports whether the Deployments in the color of a revision are as they were approved.
-//
-//guard:i1
 func (w *World) EnvironmentIsUnchanged(r v1alpha2.RevisionStatus) bool {
 	environment := w.EnvironmentOf(&r)
 	return environment.All((*Instance).IsManaged) && environment.TemplateHash() == r.TemplateHash

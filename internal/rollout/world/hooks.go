@@ -74,8 +74,6 @@ func (w *World) ConfigOfHooks() map[v1alpha2.ConfigRef]string {
 }
 
 // hookSources identifies the hook Jobs of the spec, and their content.
-//
-//guard:i1
 func (w *World) hookSources() (sources []v1alpha2.Source) {
 	for _, use := range w.Spec.Written.HookUses() {
 		source := v1alpha2.Source{ConfigRef: use.JobRef.Source(), Hash: w.Apply.HookHashes[use.JobRef.Name]}

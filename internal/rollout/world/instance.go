@@ -141,8 +141,6 @@ func (w *World) Instance(slot v1alpha2.Slot) *Instance {
 }
 
 // IsManaged reports whether the object exists, and belongs to the Release.
-//
-//guard:i1
 func (d *Instance) IsManaged() bool { return d.Exists && !d.Foreign && !d.Abandoned }
 
 // HasServingPod reads the Pods, because the status of the Deployment can be late.
@@ -159,8 +157,6 @@ func (w *World) StartedEarly(slot v1alpha2.Slot) bool {
 
 // StoredHash identifies the content of a *appsv1.Deployment or *batchv1.CronJob in a slot, to detect drift. Scaling and restarts
 // do not change it. It is empty if the content has no canonical form, and then matches no revision.
-//
-//guard:i1
 func StoredHash(slot v1alpha2.Slot, object any) string {
 	content := resolved.ContentOf(object)
 	if !slot.IsInPlace() { // The operator chooses the update strategy of a color.
@@ -173,8 +169,6 @@ func StoredHash(slot v1alpha2.Slot, object any) string {
 }
 
 // IsComplete reports whether at least n Pods are available, and all Pods have the newest template.
-//
-//guard:i1
 func (d *Instance) IsComplete(n int32) bool {
 	countsAreReliable := d.Exists && !d.Foreign && d.StatusIsCurrent
 	hasOnlyNewestPods := !d.WantsExtraPods && d.Total == d.Updated
@@ -214,8 +208,6 @@ func (d *Instance) OutdatedPod(some func(Pod) bool) *Pod {
 
 // OutdatedPods are the Pods that do not run the revision and the images of the workload. A first Pod that
 // terminates runs them: the images of the workload are those that it started with.
-//
-//guard:i1
 func (d *Instance) OutdatedPods() (outdated []Pod) {
 	pinned := d.PinnedImages()
 	for _, pod := range d.Pods {

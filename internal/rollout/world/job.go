@@ -62,8 +62,6 @@ type Job struct {
 }
 
 // IsRunOf reports whether this is the Job that the status names for a Task, and not another Job with the same name.
-//
-//guard:i20
 func (j *Job) IsRunOf(t Task, run v1alpha2.JobStatus) bool {
 	isSameObject := j.Name == run.Name && (run.UID == "" || run.UID == j.UID)
 	return isSameObject && j.Task == t && !j.Foreign

@@ -48,8 +48,6 @@ func (w *World) AwaitsPorts(svc *Service) bool {
 }
 
 // changedServices returns the Services of the spec whose ports, node ports or selector need an approval. The hashes identify their ports.
-//
-//guard:i6
 func (w *World) changedServices(active *v1alpha2.ActiveStatus) (changed []authors.ChangedObject) {
 	for _, route := range w.NewestRoutes(active) {
 		svc := w.Service(route.Service)
@@ -68,8 +66,6 @@ func (w *World) changedServices(active *v1alpha2.ActiveStatus) (changed []author
 
 // hasApprovedPorts reports whether people approved a Service with the active revision. They did not if it has joined that
 // revision later, or if it was recreated with other ports.
-//
-//guard:i6
 func (w *World) hasApprovedPorts(active *v1alpha2.ActiveStatus, svc *Service) bool {
 	promotedPorts := active.PromotedPorts()[svc.Name]
 	if promotedPorts == "" {
@@ -83,8 +79,6 @@ func (w *World) hasApprovedPorts(active *v1alpha2.ActiveStatus, svc *Service) bo
 
 // SelectorKeysFor returns the keys of a selector that the Pods in a slot have, or nil. Labels can differ between
 // revisions, and any other key would leave the Service without Pods.
-//
-//guard:i2
 func (w *World) SelectorKeysFor(selector map[string]string, slot v1alpha2.Slot) map[string]string {
 	keys, _ := servicespec.Split(selector)
 	return sharedKeys(keys, w.Instance(slot).Template.Labels)

@@ -34,8 +34,6 @@ func portsIn(refs []v1alpha2.RoutedService, name string) []corev1.ServicePort {
 
 // PortsDiffer reports whether a Service has other ports than a revision lists for it. It ignores what the API
 // server chooses.
-//
-//guard:i1
 func PortsDiffer(refs []v1alpha2.RoutedService, svc *Service) bool {
 	want := portsIn(refs, svc.Name)
 	return svc.Exists && len(want) > 0 && !SamePorts(byPort(want), byPort(svc.Ports))
@@ -50,8 +48,6 @@ func SamePorts(a, b []corev1.ServicePort) bool {
 }
 
 // byPort sorts ports, because their order in a Service has no meaning.
-//
-//guard:i1
 func byPort(ports []corev1.ServicePort) []corev1.ServicePort {
 	return slices.SortedFunc(slices.Values(ports), func(a, b corev1.ServicePort) int {
 		return cmp.Or(cmp.Compare(a.Port, b.Port), cmp.Compare(a.Protocol, b.Protocol))

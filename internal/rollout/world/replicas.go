@@ -20,8 +20,6 @@ func (w *World) Replicas(workload string) int32 {
 }
 
 // replicasWith takes the active revision as a parameter, because the status lags behind in the decision that completes a switch.
-//
-//guard:i2
 func (w *World) replicasWith(active *v1alpha2.ActiveStatus, workload string) int32 {
 	if w.IsUninstalled() {
 		return 0
@@ -88,8 +86,6 @@ func (w *World) IsScaledToZero() bool {
 //	the next write                     Pods of v1
 //	has v2 and 1 replica               3
 //	has 1 replica                      1
-//
-//guard:i2
 func (w *World) DefersReplicas(active *v1alpha2.ActiveStatus, workload string) bool {
 	newest := w.Spec.Workload(workload)
 	if newest == nil {
@@ -110,8 +106,6 @@ func (w *World) ScaledWorkload() *resolved.Workload {
 }
 
 // SizeBeforeStop returns the replicas of an active Deployment, ignoring that a rollback may have scaled it to zero.
-//
-//guard:i2
 func SizeBeforeStop(active *v1alpha2.ActiveStatus, running *Instance) int32 {
 	if active.Stopped == nil || running.Replicas > 0 {
 		return running.Replicas

@@ -17,8 +17,6 @@ import (
 
 // Requester is the user who set an annotation to this value, as admission recorded it. It is
 // empty if there is no such user.
-//
-//guard:i1
 func (w *World) Requester(key, value string) string {
 	request := w.Release.Annotations[key]
 	if key == v1alpha2.RollbackAnnotation {
@@ -42,8 +40,6 @@ func (w *World) CommentInSlot(slot string) string {
 
 // RequesterOf is the user who requests something for a candidate. The request may name the
 // revision number, because it can be older than the digest.
-//
-//guard:i1
 func (w *World) RequesterOf(c *v1alpha2.CandidateStatus, key string) string {
 	return cmp.Or(w.Requester(key, c.Digest), w.Requester(key, fmt.Sprint(c.RevisionNumber)))
 }
@@ -80,8 +76,6 @@ func (w *World) SelectorOf(slot v1alpha2.Slot) string {
 }
 
 // IrreversibleWarning warns approvers about an irreversible candidate. It is empty for others.
-//
-//guard:i11
 func (w *World) IrreversibleWarning() string {
 	if !w.Spec.Written.Irreversible {
 		return ""

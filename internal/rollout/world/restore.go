@@ -30,8 +30,6 @@ type Restore struct {
 
 // MemoryOfDeletedRelease returns what a deleted Release with this name knew about a restored revision. It is nil if that
 // Release has left another revision, or none.
-//
-//guard:i17
 func (w *World) MemoryOfDeletedRelease(restored *v1alpha2.RevisionStatus) *v1alpha2.LeftMemory {
 	left := w.RevisionOfDeletedRelease
 	if left.Color != restored.Color || left.TemplateHash != restored.TemplateHash {
@@ -42,8 +40,6 @@ func (w *World) MemoryOfDeletedRelease(restored *v1alpha2.RevisionStatus) *v1alp
 
 // PreviousOfDeletedRelease returns the rollback target that the Release gets when it has returned. It is nil afterward, and
 // if there is no such revision.
-//
-//guard:i17
 func (w *World) PreviousOfDeletedRelease() *v1alpha2.RevisionStatus {
 	memory := w.RevisionOfDeletedRelease.Memory
 	if memory == nil || w.Release.Status.Active != nil {
@@ -53,8 +49,6 @@ func (w *World) PreviousOfDeletedRelease() *v1alpha2.RevisionStatus {
 }
 
 // IsFromBackup reports whether an instance has the labels of the Release, but was made for another UID.
-//
-//guard:i1
 func (w *World) IsFromBackup(instance *Instance) bool {
 	origin := digest.OriginOf(instance.Template)
 	hasOtherOrigin := origin != "" && origin != digest.Origin(string(w.Release.UID))
@@ -64,8 +58,6 @@ func (w *World) IsFromBackup(instance *Instance) bool {
 
 // RestoredColor returns the color from a backup that had the traffic last, or is empty. The Services tell, because
 // only the operator could write their selectors. Of two colors that overlap, it returns the older one.
-//
-//guard:i1
 func (w *World) RestoredColor() (color v1alpha2.Color) {
 	var epoch int64
 	for i := range w.Services {
@@ -85,8 +77,6 @@ func (w *World) RestoredColor() (color v1alpha2.Color) {
 }
 
 // restoredColorOf returns the color of the revision that a routed Service belongs to. It is empty if the Service does not show that.
-//
-//guard:i1
 func (w *World) restoredColorOf(svc *Service) v1alpha2.Color {
 	written := func(color v1alpha2.Color) (last int64) {
 		for _, deployment := range w.InColors(color) {
@@ -113,8 +103,6 @@ func (w *World) restoredColorOf(svc *Service) v1alpha2.Color {
 
 // RestoredEnvironment returns the Deployments of the revision that had the traffic in a color. It leaves out those that an earlier
 // candidate has left there.
-//
-//guard:i1
 func (w *World) RestoredEnvironment(color v1alpha2.Color) Environment {
 	existing := slices.DeleteFunc(w.InColors(color), func(d *Instance) bool { return !d.Exists })
 	routed := existing.Find(func(d *Instance) bool {
@@ -129,8 +117,6 @@ func (w *World) RestoredEnvironment(color v1alpha2.Color) Environment {
 // RestoredRevision returns the revision that the Deployment of a backup runs, without its ConfigMaps, Secrets and Services. If the
 // backup lacks that revision, it comes from the running objects. Checks and settings then have their defaults, because those of
 // the spec may be unapproved.
-//
-//guard:i1
 func (w *World) RestoredRevision() revision.Revision {
 	defaults := resolved.Spec{Written: v1alpha2.ReleaseSpec{ObservationSeconds: 600, ProgressDeadlineSeconds: 600}}
 	r := revision.New(w.Owner(), defaults, "", revision.Objects{})

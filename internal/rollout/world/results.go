@@ -94,8 +94,6 @@ func (r CheckResult) WithoutFailures() CheckResult {
 }
 
 // CheckedPodWasStopped reports whether Kubernetes has evicted, deleted or lost the Pod that failed a check.
-//
-//guard:i11
 func (w *World) CheckedPodWasStopped(r CheckResult) bool {
 	runs := func(pod Pod) bool { return pod.Name == r.Pod && !pod.Terminating && (pod.Ready || pod.HasFailed()) }
 	return r.Pod != "" && Find(w.Instances, func(d *Instance) bool { return slices.ContainsFunc(d.Pods, runs) }) == nil

@@ -35,8 +35,6 @@ func (w *World) RevisionObject(digest string) *RevisionObject {
 }
 
 // StoredRevision returns the stored revision with a digest, or nil.
-//
-//guard:i1
 func (w *World) StoredRevision(digest string) *revision.Stored {
 	if o := w.RevisionObject(digest); o != nil {
 		return o.Stored
@@ -46,8 +44,6 @@ func (w *World) StoredRevision(digest string) *revision.Stored {
 
 // SealRevision adds the keys of its Secrets to a revision, and computes its digest, unless it equals the stored one with the digest
 // that it had before.
-//
-//guard:i1
 func (w *World) SealRevision(r revision.Revision, before string) (*revision.Stored, error) {
 	r.SecretKeys = w.SecretKeysOf(r.Config)
 	if s := w.StoredRevision(before); s != nil && equality.Semantic.DeepEqual(&s.Revision, &r) {
@@ -58,8 +54,6 @@ func (w *World) SealRevision(r revision.Revision, before string) (*revision.Stor
 
 // SecretKeysOf describes the Secrets among some snapshots key by key. A snapshot keeps the description with which it was first
 // stored, so a rotation changes no digest.
-//
-//guard:i1
 func (w *World) SecretKeysOf(config []v1alpha2.ConfigSnapshot) map[string]map[string]string {
 	keys := map[string]map[string]string{}
 	for _, c := range config {
@@ -83,8 +77,6 @@ func (w *World) Owner() revision.Owner {
 }
 
 // NewestRevision returns the revision of the current spec, with the ports in the manifests of its Services.
-//
-//guard:i1
 func (w *World) NewestRevision() revision.Revision {
 	objects := revision.Objects{Sources: w.SourceVersions(), Config: w.Config.Wanted}
 	for _, ref := range w.SpecServices() {
@@ -105,8 +97,6 @@ func (w *World) NewestRevision() revision.Revision {
 
 // The ports that a Service began with have an empty hash. If the Service was recreated with other ports, that is true of two
 // lists of ports. hidesWaitingPorts reports whether a change between these lists would pass for the active revision.
-//
-//guard:i1
 func (w *World) hidesWaitingPorts(newest *revision.Revision, service revision.Service) bool {
 	active := w.Release.Status.Active
 	svc := w.Service(service.Name)
@@ -121,8 +111,6 @@ func (w *World) hidesWaitingPorts(newest *revision.Revision, service revision.Se
 // promotedHash returns the PortsHash that some ports have in the active revision, its rollback target or the revision
 // that was rolled back, or else recorded. A Service that Helm deletes and creates again has lost the record of its
 // earlier ports. Without this, such a revision would look like a new one, and a return to it would need votes.
-//
-//guard:i1
 func (w *World) promotedHash(service string, ports []corev1.ServicePort, recorded string) string {
 	st := &w.Release.Status
 	if st.Active == nil {
@@ -158,8 +146,6 @@ func (w *World) ServedPorts(refs []v1alpha2.ServiceRef, routes []v1alpha2.Routed
 
 // ContentOf returns what a promoted revision runs. If its ControllerRevision is lost, the spec can still have the same
 // content. Otherwise the result is nil.
-//
-//guard:i19
 func (w *World) ContentOf(of *v1alpha2.RevisionStatus) *revision.Revision {
 	if s := w.StoredRevision(of.Digest); s != nil {
 		return &s.Revision
@@ -176,8 +162,6 @@ func (w *World) ContentOf(of *v1alpha2.RevisionStatus) *revision.Revision {
 // InitialSpec returns the spec with the content that its sources ran when the Release was created, and with the hashes of that
 // content. ran is false if none of them ran anything. A workload keeps the content that the operator first stored for it,
 // unless its adopted Pods have another template now.
-//
-//guard:i19
 func (w *World) InitialSpec() (spec resolved.Spec, sources []v1alpha2.Source, ran bool) {
 	spec = w.Spec
 	sources = w.SourceVersions()

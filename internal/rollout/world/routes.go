@@ -59,8 +59,6 @@ func DeploymentNamed(name string, workloads []v1alpha2.Workload) *v1alpha2.Workl
 
 // CounterpartOf returns where the traffic of a backend goes in another revision. It follows the workload if that gets another strategy
 // or name. If the other revision lacks the workload, the backend stays, and has no Pods there.
-//
-//guard:i4
 func CounterpartOf(backend v1alpha2.Backend, from, to []v1alpha2.Workload) v1alpha2.Backend {
 	if namesake := DeploymentNamed(backend.Workload, to); namesake != nil {
 		return namesake.Backend()
@@ -88,8 +86,6 @@ func imageNameOf(workload *v1alpha2.Workload) string {
 }
 
 // HasSlot reports whether a promoted revision has a workload in a slot. A Service can keep selecting the slot of a removed workload.
-//
-//guard:i4
 func (w *World) HasSlot(promoted *v1alpha2.RevisionStatus, slot v1alpha2.Slot) bool {
 	isInSlot := func(workload v1alpha2.Workload) bool { return workload.Slot(promoted.Color) == slot }
 	return slices.ContainsFunc(w.WorkloadsOf(promoted), isInSlot)
@@ -97,8 +93,6 @@ func (w *World) HasSlot(promoted *v1alpha2.RevisionStatus, slot v1alpha2.Slot) b
 
 // HasPresentWorkload reports whether a listed Service belongs to a workload that is not absent. Its selector can match nothing for a
 // moment, or be left to the operator, so the active revision counts too.
-//
-//guard:i4
 func (w *World) HasPresentWorkload(service string) bool {
 	svc := cmp.Or(w.Service(service), &Service{})
 	if svc.backendAmong(w.Spec.Contents()).Workload != "" {
@@ -118,8 +112,6 @@ func (s *Service) ManifestPorts() []corev1.ServicePort {
 }
 
 // backendAmong returns the workload that the manifest of the Service selects, or the zero value.
-//
-//guard:i4
 func (s *Service) backendAmong(workloads []v1alpha2.Workload) v1alpha2.Backend {
 	if selected := servicespec.Selected(s.Manifest.Selector, s.ManifestPorts(), workloads); len(selected) > 0 {
 		return selected[0].Backend()
@@ -130,8 +122,6 @@ func (s *Service) backendAmong(workloads []v1alpha2.Workload) v1alpha2.Backend {
 // NewestBackendOf returns the workload behind a Service in the newest revision. A selector matches nothing if the manifest leaves it to
 // the operator, or while an apply changes the labels. The Service then keeps its backend, and a new one gets the first Deployment. The
 // selector of an unlisted Service chooses nothing, because no approval covers it.
-//
-//guard:i4
 func (w *World) NewestBackendOf(svc *Service) v1alpha2.Backend {
 	workloads := w.Spec.Contents()
 	active := w.Release.Status.Active
@@ -153,8 +143,6 @@ func (w *World) NewestBackendOf(svc *Service) v1alpha2.Backend {
 
 // WorkloadToJoin returns the workload of the active revision that a new Service stands for, or nil. Its selector can already have
 // the labels of the newest revision.
-//
-//guard:i4
 func (w *World) WorkloadToJoin(active *v1alpha2.ActiveStatus, svc *Service) *v1alpha2.Workload {
 	running := w.WorkloadsOf(&active.RevisionStatus)
 	if reached := w.EnvironmentOf(&active.RevisionStatus).Find(svc.matchesPodsOf); reached != nil {
@@ -166,8 +154,6 @@ func (w *World) WorkloadToJoin(active *v1alpha2.ActiveStatus, svc *Service) *v1a
 }
 
 // NewestRoutes compares each existing Service of the spec with the active revision, which can be nil.
-//
-//guard:i6
 func (w *World) NewestRoutes(active *v1alpha2.ActiveStatus) (routes []authors.Route) {
 	for _, listed := range w.Spec.Written.Services {
 		svc := w.Service(listed.Name)
@@ -198,8 +184,6 @@ func (w *World) NewestRoutes(active *v1alpha2.ActiveStatus) (routes []authors.Ro
 }
 
 // SelectorHashes identifies the selector in the manifest of each listed Service, by Service name.
-//
-//guard:i6
 func (w *World) SelectorHashes() (hashes map[string]string) {
 	for _, svc := range w.Services {
 		if svc.Manifest.SelectorHash != "" && v1alpha2.HasService(w.Spec.Written.Services, svc.Name) {
@@ -224,8 +208,6 @@ func (w *World) PreviewedServices() []v1alpha2.ServiceRef {
 }
 
 // Selects reports whether the Service has the routing labels that a revision gives it.
-//
-//guard:i4
 func (s *Service) Selects(target *v1alpha2.RevisionStatus) bool {
 	if s.Workload == "" && !s.Unrouted {
 		return false
@@ -238,8 +220,6 @@ func (s *Service) Selects(target *v1alpha2.RevisionStatus) bool {
 
 // ManifestKeysIn returns the keys of its manifest that a Service can have in a revision without losing a Pod, or nil. An in-place
 // update follows the switch, so both the old and the new Pods need such a key.
-//
-//guard:i2
 func (w *World) ManifestKeysIn(target *v1alpha2.RevisionStatus, svc *Service) map[string]string {
 	slot := target.SlotBehind(svc.Name)
 	keys := w.SelectorKeysFor(svc.Manifest.Selector, slot)
@@ -254,8 +234,6 @@ func (w *World) ManifestKeysIn(target *v1alpha2.RevisionStatus, svc *Service) ma
 }
 
 // sharedKeys returns the keys of a selector that some labels have too, or nil.
-//
-//guard:i2
 func sharedKeys(selector, labels map[string]string) map[string]string {
 	keys := maps.Clone(selector)
 	maps.DeleteFunc(keys, func(key, value string) bool {
@@ -269,8 +247,6 @@ func sharedKeys(selector, labels map[string]string) map[string]string {
 }
 
 // IsLeftOver reports whether a Service follows the active revision, although neither that revision nor the spec lists it.
-//
-//guard:i2
 func (w *World) IsLeftOver(active *v1alpha2.ActiveStatus, svc *Service) bool {
 	if !active.Routes(svc.Name) || svc.Owner != w.Release.Name || v1alpha2.HasService(w.Spec.Written.Services, svc.Name) {
 		return false
@@ -294,8 +270,6 @@ func (w *World) HasLostItsBackend(active *v1alpha2.ActiveStatus, svc *Service) b
 
 // MayPrune reports whether a promotion has removed a Service, and no automatic rollback can need it. A rollback alone removes no
 // Service, because it needs no approval.
-//
-//guard:i2
 func (w *World) MayPrune(active *v1alpha2.ActiveStatus, svc *Service) bool {
 	if !w.IsLeftOver(active, svc) || !slices.Contains(active.RemovedServices, svc.Name) {
 		return false
@@ -305,8 +279,6 @@ func (w *World) MayPrune(active *v1alpha2.ActiveStatus, svc *Service) bool {
 
 // UnlistedServices returns the sorted names of the protected Services that the spec does not list. The next promotion stops protecting
 // them. active can be nil.
-//
-//guard:i1
 func (w *World) UnlistedServices(active *v1alpha2.ActiveStatus) (names []string) {
 	protected := active.PromotedPorts()
 	if active == nil {

@@ -179,8 +179,6 @@ func (e Endpoints) Without(c v1alpha2.Color) Endpoints {
 }
 
 // SelectorOfBoth is the selector of a Service that selects both colors of a workload.
-//
-//guard:i4
 func SelectorOfBoth(release, workload string) map[string]string {
 	return map[string]string{v1alpha2.ReleaseLabel: release, v1alpha2.WorkloadLabel: workload, v1alpha2.RoutableLabel: "true"}
 }
@@ -203,8 +201,6 @@ func (w *World) ServiceReaches(svc *Service, c v1alpha2.Color) bool {
 
 // hasOutdatedSelector reports whether a Service has kept its selector from an earlier revision, and was then listed again. That selector
 // cannot match the Pods of the candidate, and only the candidate's promotion replaces it.
-//
-//guard:i2
 func (w *World) hasOutdatedSelector(svc *Service) bool {
 	active := w.Release.Status.Active
 	if active == nil || active.Routes(svc.Name) || svc.Revision == "" {
@@ -222,8 +218,6 @@ func (w *World) MayWriteSelector(svc *Service) bool {
 
 // MayRoute reports whether a switch may route a Service. While the Release owns it, no other client can change
 // or delete it. If it was deleted and recreated, it needs the approved ports.
-//
-//guard:i1
 func (w *World) MayRoute(active *v1alpha2.ActiveStatus, svc *Service) bool {
 	if svc.Owner == w.Release.Name || w.JoinsActiveRevision(active, svc) {
 		return true
@@ -245,8 +239,6 @@ func (w *World) IsNewService(active *v1alpha2.ActiveStatus, svc *Service) bool {
 }
 
 // approvedService returns a Service as the stored active revision has it, or nil.
-//
-//guard:i1
 func (w *World) approvedService(active *v1alpha2.ActiveStatus, name string) *revision.Service {
 	if active == nil || w.StoredRevision(active.Digest) == nil {
 		return nil
@@ -256,8 +248,6 @@ func (w *World) approvedService(active *v1alpha2.ActiveStatus, name string) *rev
 
 // JoinsActiveRevision reports whether the operator routes a new Service to the active revision without an approval. Any user can create a
 // Service that selects these Pods. But if the Service also selects another workload, that workload would lose its traffic.
-//
-//guard:i1
 func (w *World) JoinsActiveRevision(active *v1alpha2.ActiveStatus, svc *Service) bool {
 	hasOtherPods := svc.UnmanagedWorkload != "" || svc.ForeignEndpoints != ""
 	return w.IsNewService(active, svc) && !hasOtherPods && !w.WasApprovedWithOtherPorts(active, svc)
@@ -265,15 +255,11 @@ func (w *World) JoinsActiveRevision(active *v1alpha2.ActiveStatus, svc *Service)
 
 // WasApprovedWithOtherPorts reports whether the active revision was approved with other ports for a Service. After a rollback, only
 // the stored revision may know that, because the revision in between can have removed the Service.
-//
-//guard:i1
 func (w *World) WasApprovedWithOtherPorts(active *v1alpha2.ActiveStatus, svc *Service) bool {
 	return w.LostPorts(active, svc) != nil
 }
 
 // LostPorts returns the ports that were approved with the active revision, if a Service has other ports now. Otherwise it returns nil.
-//
-//guard:i1
 func (w *World) LostPorts(active *v1alpha2.ActiveStatus, svc *Service) []corev1.ServicePort {
 	approved := w.approvedService(active, svc.Name)
 	if approved == nil || SamePorts(byPort(approved.Ports), byPort(svc.Ports)) {
@@ -326,8 +312,6 @@ func (w *World) ServicesExist() bool {
 // PreviewsComplete is the barrier before a switch. The preview Services select the same Pods
 // as the active Services will. So their endpoints show that the endpoint
 // controller knows these Pods.
-//
-//guard:i1
 func (w *World) PreviewsComplete(services []v1alpha2.ServiceRef, c v1alpha2.Color, size Size) bool {
 	for _, ref := range services {
 		svc := w.Service(ref.Name)
@@ -342,8 +326,6 @@ func (w *World) PreviewsComplete(services []v1alpha2.ServiceRef, c v1alpha2.Colo
 }
 
 // CandidateBehind returns a workload whose Pods a selector would match before their promotion, or the zero value.
-//
-//guard:i1
 func (w *World) CandidateBehind(selector map[string]string) v1alpha2.Backend {
 	for _, workload := range w.Spec.BlueGreen() {
 		if w.MatchesCandidate(selector, labels.Merge(workload.Template.Labels, labels.Set{v1alpha2.WorkloadLabel: workload.Name})) {
@@ -374,8 +356,6 @@ func SelectorMatches(selector, of map[string]string) bool {
 }
 
 // WasPromoted reports whether a Service belongs to the active revision, or to the revision that a deleted Release has left.
-//
-//guard:i17
 func (w *World) WasPromoted(active *v1alpha2.ActiveStatus, svc *Service) bool {
 	return active.Reserves(svc.Name) || w.RevisionOfDeletedRelease.Reserves(svc.Name)
 }

@@ -119,8 +119,6 @@ func HasPromoted(active *v1alpha2.ActiveStatus, deployment string) bool {
 
 // AdoptedBehind returns the blue/green source whose adopted Pods a selector of a Service matches, or nil. If it matches several, the
 // workload that the Service will reach after the promotion wins.
-//
-//guard:i1
 func (w *World) AdoptedBehind(svc *Service, selector map[string]string) (found *Source) {
 	for _, source := range w.BlueGreenSources() {
 		matches := SelectorMatches(selector, source.Adopted.Template.Labels)
@@ -133,8 +131,6 @@ func (w *World) AdoptedBehind(svc *Service, selector map[string]string) (found *
 
 // ServiceThatRollbackEmpties names a Service that gets its traffic from a workload outside the active revision, and that the next promotion
 // takes over. A rollback would leave it without Pods: it must not return to the team's selector, which any Pod can match.
-//
-//guard:i11
 func (w *World) ServiceThatRollbackEmpties(active *v1alpha2.ActiveStatus) string {
 	if active == nil {
 		return ""
@@ -184,8 +180,6 @@ func (w *World) SourceVersions() (all []v1alpha2.Source) {
 
 // SourcesWithoutPods lists the sources for which no Pod shows what ran before the Release. Once the operator has stored the
 // initial revision, each of its sources keeps that result, so that scaling changes no digest.
-//
-//guard:i6
 func (w *World) SourcesWithoutPods() (refs []v1alpha2.ConfigRef) {
 	stored := cmp.Or(w.StoredRevision(w.Release.Status.AdoptedDigest), &revision.Stored{})
 	for _, source := range w.Sources {
@@ -225,8 +219,6 @@ func (s Source) PausedByRelease() bool { return s.Labeled && s.Paused }
 
 // RunsItsTemplate reports whether the Deployment would start no new template if it were resumed. Its template has
 // Pods already or, if the Deployment is scaled to zero, a ReplicaSet.
-//
-//guard:i17
 func (s Source) RunsItsTemplate() bool {
 	template := digest.TemplateOfSource(s.Hash)
 	return slices.ContainsFunc(s.ReplicaSets, func(set ReplicaSet) bool { return set.TemplateHash == template && template != "" })
@@ -236,8 +228,6 @@ func (s Source) RunsItsTemplate() bool {
 // unapproved template, or run beside the CronJob that the Release has promoted.
 //
 // For example, an upgrade adds the Release and a new image, and Helm rolls it back. The Deployments and CronJobs then resume.
-//
-//guard:i17
 func (s Source) MayResume(active *v1alpha2.ActiveStatus) bool {
 	if !s.CronJob {
 		return s.RunsItsTemplate()
@@ -280,8 +270,6 @@ func (w *World) RejectsRecreate(source *Source) bool {
 
 // IsUninstalled reports whether the first workload has lost its source and its Services, and no other workload still has both. That is
 // the state after the uninstall of a chart that does not contain the Release.
-//
-//guard:i2
 func (w *World) IsUninstalled() bool {
 	if len(w.Spec.Written.Services) == 0 || len(w.Spec.Workloads) == 0 || len(w.OrphanedServices) > 0 {
 		return false

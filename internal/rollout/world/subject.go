@@ -33,8 +33,6 @@ func (w *World) SubjectOfCheck(digest string, color v1alpha2.Color, start time.T
 }
 
 // SubjectOfPrecondition describes a candidate of the current spec for a precondition. active can be nil.
-//
-//guard:i23
 func (w *World) SubjectOfPrecondition(cand *v1alpha2.CandidateStatus, active *v1alpha2.ActiveStatus) apirequest.AskedRevision {
 	subject := w.SubjectOfCheck(cand.Digest, cand.Color, cand.StartTime.Time)
 	subject.Tickets = w.TraceProvenance(cand, active).Tickets(w.Policies, active.LatestCommits())
@@ -46,8 +44,6 @@ func (w *World) SubjectOfPrecondition(cand *v1alpha2.CandidateStatus, active *v1
 
 // ImagesByDigest returns all images of a stored revision as NAME@sha256:..., sorted. A tag does not identify an image, so an image
 // without a digest makes the list incomplete.
-//
-//guard:i23
 func (w *World) ImagesByDigest(digest string) (all apirequest.Values) {
 	stored := w.StoredRevision(digest)
 	if stored == nil {
@@ -67,8 +63,6 @@ func (w *World) ImagesByDigest(digest string) (all apirequest.Values) {
 }
 
 // ServingImages maps each image of a stored revision that serves traffic (NAME@sha256:...) to the workloads in which it does.
-//
-//guard:i23
 func (w *World) ServingImages(digest string) map[string][]string {
 	stored := w.StoredRevision(digest)
 	if stored == nil {
@@ -93,8 +87,6 @@ func (w *World) ServingImages(digest string) map[string][]string {
 
 // usesImage reports whether any container of a Pod runs or mounts an image. A sidecar can take the port of the Service, and an
 // init container can write the code that another container runs.
-//
-//guard:i23
 func usesImage(pod *corev1.PodSpec, reference string) bool {
 	mountsImage := func(mount corev1.VolumeMount) bool {
 		volume := Find(pod.Volumes, func(volume *corev1.Volume) bool { return volume.Name == mount.Name })

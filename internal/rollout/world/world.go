@@ -245,8 +245,6 @@ type TemplateWrite struct {
 
 // LastTemplateWrite returns the write that the template of an instance comes from. It returns nil if the template
 // may have changed since.
-//
-//guard:i1
 func (w *World) LastTemplateWrite(instance *Instance) *TemplateWrite {
 	if written, has := w.TemplateWrites[instance.Slot]; has && written.Stored == instance.TemplateHash {
 		return &written
@@ -279,8 +277,6 @@ type Authors struct {
 
 // StartsAfterApproval reports whether a candidate may have Pods and Jobs only while the gate is open. Without
 // colors, a candidate has no Pods at all.
-//
-//guard:i21
 func (w *World) StartsAfterApproval() bool {
 	if !w.HasColors() {
 		return false
@@ -298,8 +294,6 @@ func (w *World) AbortDelaySeconds() int32 {
 func (w *World) IsDeleting() bool { return w.Release.DeletionTimestamp != nil }
 
 // LeaveRequester returns the person who has requested that the deletion of the Release ends its protection, or is empty.
-//
-//guard:i17
 func (w *World) LeaveRequester() string {
 	if w.Release.Annotations[v1alpha2.LeaveAnnotation] != "true" {
 		return ""
@@ -328,8 +322,6 @@ func (w *World) ValidVotes(c *v1alpha2.CandidateStatus) []approval.ValidVote {
 }
 
 // ApprovalSubject describes a candidate for package approval.
-//
-//guard:i1
 func (w *World) ApprovalSubject(c *v1alpha2.CandidateStatus) approval.Subject {
 	subject := approval.SubjectOf(&w.Release.Status, c)
 	subject.AuthorsKnown = w.Authors.Known

@@ -60,8 +60,6 @@ func ForManager(mgr manager.Manager) (Authorizer, error) {
 
 // Permits reports whether RBAC allows a person to approve under a rule in a namespace. rule is the
 // ID of the rule. ServiceAccounts and nodes never get this permission.
-//
-//guard:i6
 func (a Authorizer) Permits(ctx context.Context, who Person, namespace, rule string) (bool, error) {
 	if who.User == "" || strings.HasPrefix(who.User, "system:") {
 		return false, nil
@@ -80,8 +78,6 @@ func (a Authorizer) May(ctx context.Context, who Person, what authorizationv1.Re
 }
 
 // questionAbout returns the question for one person.
-//
-//guard:i6
 func (a Authorizer) questionAbout(who Person) Question {
 	return func(ctx context.Context, what authorizationv1.ResourceAttributes) (bool, error) {
 		review := &authorizationv1.SubjectAccessReview{Spec: authorizationv1.SubjectAccessReviewSpec{

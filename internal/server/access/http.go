@@ -16,8 +16,6 @@ import (
 
 // Protect serves only clients with a token of the cluster whom RBAC allows to get the path. The filter of
 // controller-runtime does the same, but it links much of the API server into each process.
-//
-//guard:metrics
 func (a Authorizer) Protect(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, request *http.Request) {
 		status, err := a.authorizeRequest(request.Context(), request.Header.Get("Authorization"), request.URL.Path)
@@ -33,8 +31,6 @@ func (a Authorizer) Protect(next http.Handler) http.Handler {
 }
 
 // authorizeRequest returns the HTTP status for a request.
-//
-//guard:metrics
 func (a Authorizer) authorizeRequest(ctx context.Context, header, path string) (int, error) {
 	scheme, token, _ := strings.Cut(header, " ")
 	if !strings.EqualFold(scheme, "Bearer") || token == "" {

@@ -14,8 +14,6 @@ type Question func(ctx context.Context, what authorizationv1.ResourceAttributes)
 
 // Permits reports whether RBAC allows the person to approve under a rule in a namespace. rule is
 // the ID of the rule. It returns false for people who may do everything.
-//
-//guard:i6
 func (ask Question) Permits(ctx context.Context, namespace, rule string) (bool, error) {
 	allowed, err := ask(ctx, approvePermission(namespace, "approvalrules", rule))
 	if err != nil || !allowed {

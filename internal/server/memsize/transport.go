@@ -33,8 +33,6 @@ func LimitResponses(next http.RoundTripper) http.RoundTripper { return transport
 type transport struct{ next http.RoundTripper }
 
 // RoundTrip implements http.RoundTripper.
-//
-//guard:i18
 func (t transport) RoundTrip(request *http.Request) (*http.Response, error) {
 	response, err := t.next.RoundTrip(request)
 	limit, hasLimit := request.Context().Value(limitKey{}).(int)

@@ -44,8 +44,6 @@ type Limits struct {
 
 // List yields the objects of a list. An error is the last value. kind is an empty list, whose items have the type T.
 // It gets the resource version of the result. The reader has to ask the API server, because a cache has no pages.
-//
-//guard:i18
 func List[T client.Object](
 	ctx context.Context, reader client.Reader, kind client.ObjectList, limits Limits, filters ...client.ListOption,
 ) iter.Seq2[T, error] {
@@ -86,8 +84,6 @@ func List[T client.Object](
 }
 
 // readPage halves options.Limit until the decoded page fits into its memory limit.
-//
-//guard:i18
 func readPage(ctx context.Context, reader client.Reader, kind client.ObjectList, options *client.ListOptions) (client.ObjectList, error) {
 	page := kind.DeepCopyObject().(client.ObjectList)
 	for options.Limit > 1 {

@@ -74,8 +74,6 @@ func (s Scope) ForCache() map[string]cache.Config {
 
 // WithoutDenied drops the namespaces in which the client may not watch all cached kinds, and also returns their names. A tenant can
 // delete their namespace, or the operator's RoleBinding in it. One cache that never syncs would then stop the rollbacks of all tenants.
-//
-//guard:i18
 func (s Scope) WithoutDenied(ctx context.Context, c client.Writer) (permitted Scope, denied []string, err error) {
 	for i, name := range s.namespaces {
 		isAllowed, err := mayFillCaches(ctx, c, name)

@@ -117,8 +117,6 @@ func (l *limiter) enqueue(c *connection) bool {
 
 // admitWaiting admits waiting connections, first those of the address with the fewest. At the limit, it
 // closes a connection of the address with the most.
-//
-//guard:i18
 func (l *limiter) admitWaiting() {
 	for l.waiting > 0 {
 		next := l.nextClient()
@@ -140,8 +138,6 @@ func (l *limiter) admitWaiting() {
 
 // nextClient returns the waiting client with the fewest open connections. Among equals, it returns the client that
 // has waited longest.
-//
-//guard:i18
 func (l *limiter) nextClient() *client {
 	var next *client
 	for _, c := range l.clients {

@@ -27,8 +27,6 @@ type refusalError struct{ status string }
 func (r refusalError) Error() string { return "the endpoint returned " + r.status }
 
 // sendOnce sends a notification once.
-//
-//guard:notify
 func (s *Sender) sendOnce(ctx context.Context, id string, body []byte) error {
 	if s.gone.Load() {
 		return backoff.Permanent(errGone)
@@ -55,8 +53,6 @@ func (s *Sender) sendOnce(ctx context.Context, id string, body []byte) error {
 
 // checkResponse returns an error unless the endpoint accepted the notification. A permanent error
 // prevents retries.
-//
-//guard:notify
 func (s *outbox) checkResponse(response *http.Response) error {
 	switch code := response.StatusCode; {
 	case code >= 200 && code < 300:

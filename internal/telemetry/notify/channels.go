@@ -25,7 +25,6 @@ type channel struct {
 
 func (c channel) address() string { return cmp.Or(c.Slack, c.Teams) }
 
-//guard:notify
 func (c channel) covers(namespace string) bool {
 	return len(c.Namespaces) == 0 || slices.ContainsFunc(c.Namespaces, func(pattern string) bool {
 		matches, _ := path.Match(pattern, namespace)
@@ -34,8 +33,6 @@ func (c channel) covers(namespace string) bool {
 }
 
 // readChannels reads the file. An error never quotes it, because the address of a channel is its password.
-//
-//guard:notify
 func readChannels(file string) (channels []channel, err error) {
 	const example = `- {namespaces: ["shop-*"], slack: "https://hooks.example.com/..."}`
 	text, err := os.ReadFile(file)

@@ -39,8 +39,6 @@ func NewChat(file string, reader client.Reader, o Options) (*Chat, error) {
 }
 
 // Announce adds the news of a committed decision to the queue, and returns immediately.
-//
-//guard:notify
 func (c *Chat) Announce(rel *v1alpha2.Release, before *v1alpha2.ReleaseStatus) {
 	for _, n := range findNews(before, &rel.Status, c.options.Now()) {
 		m := message{logValues: append(rel.LogValues(), "chat", n.kind), created: c.options.Now()}
@@ -69,7 +67,6 @@ func (c *Chat) Announce(rel *v1alpha2.Release, before *v1alpha2.ReleaseStatus) {
 // summaryWait is how long a message waits for its summary. The status can name a revision before the operator has stored it.
 const summaryWait = 10 * time.Second
 
-//guard:notify
 func (c *Chat) sendOnce(ctx context.Context, to channel, rel *v1alpha2.Release, n news, created time.Time) error {
 	found, err := c.readSummary(ctx, rel, n)
 	if err != nil && c.options.Now().Sub(created) < summaryWait {
@@ -124,8 +121,6 @@ func (c *Chat) readSummary(ctx context.Context, rel *v1alpha2.Release, n news) (
 }
 
 // readRevision returns nil for an empty digest.
-//
-//guard:i1
 func (c *Chat) readRevision(ctx context.Context, rel *v1alpha2.Release, digest string) (*revision.Revision, error) {
 	if digest == "" {
 		return nil, nil

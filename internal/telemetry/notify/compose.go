@@ -43,8 +43,6 @@ type eventData struct {
 
 // composeMessage returns a CloudEvent in structured mode. Its ID is a hash of the event and the version
 // of the Release, so receivers can ignore a repeated notification.
-//
-//guard:notify
 func (s *Sender) composeMessage(rel *v1alpha2.Release, n effect.Event) (message, error) {
 	sum := sha256.Sum256(fmt.Appendf(nil, "%s\x00%s\x00%s\x00%s\x00%s",
 		s.options.Cluster, rel.UID, rel.ResourceVersion, n.Reason, n.Message))

@@ -36,8 +36,6 @@ const (
 )
 
 // composeText returns the message for some news. found is nil if their summary is unknown.
-//
-//guard:notify
 func composeText(rel *v1alpha2.Release, n news, found *summary.Summary) chatText {
 	found = cmp.Or(found, &summary.Summary{Title: rel.Name})
 	text := chatText{
@@ -68,7 +66,6 @@ func composeText(rel *v1alpha2.Release, n news, found *summary.Summary) chatText
 	return text
 }
 
-//guard:notify
 func (t *chatText) addParagraph(lines []chatLine) {
 	if len(lines) > maxChatLines {
 		lines = append(lines[:maxChatLines], chatLine{text: "… and more"})
@@ -81,7 +78,6 @@ func (t *chatText) addParagraph(lines []chatLine) {
 	}
 }
 
-//guard:notify
 func toChatLine(text string) string {
 	return wording.Shorten(strings.ReplaceAll(wording.Reveal(text), "\n", `\n`), maxChatLineLength)
 }
@@ -90,8 +86,6 @@ func toChatLine(text string) string {
 type object = map[string]any
 
 // forSlack returns the body for an incoming webhook, in Block Kit.
-//
-//guard:notify
 func (t chatText) forSlack() object {
 	literal := func(text string, bold bool) object {
 		return object{"type": "text", "text": text, "style": object{"bold": bold}}
@@ -121,8 +115,6 @@ func (t chatText) forSlack() object {
 }
 
 // forTeams returns the body for a workflow with the trigger "When a Teams webhook request is received", with an Adaptive Card.
-//
-//guard:notify
 func (t chatText) forTeams() object {
 	literal := func(text string, bold bool) object { // a TextBlock would parse Markdown
 		weight := "Default"

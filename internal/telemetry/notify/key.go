@@ -22,8 +22,6 @@ const (
 )
 
 // readKeys reads the keys from a file with one key per line.
-//
-//guard:notify
 func readKeys(file string) (keys []*standardwebhooks.Webhook, err error) {
 	text, err := os.ReadFile(file)
 	if err != nil {
@@ -48,8 +46,6 @@ func readKeys(file string) (keys []*standardwebhooks.Webhook, err error) {
 }
 
 // signMessage signs the ID, the time and the body. It returns one signature for each key.
-//
-//guard:notify
 func signMessage(file, id string, body []byte, at time.Time) (string, error) {
 	keys, err := readKeys(file)
 	if err != nil {

@@ -31,8 +31,6 @@ type news struct {
 }
 
 // findNews compares two statuses. The operator writes each status once, so no message is sent twice, even after a restart.
-//
-//guard:notify
 func findNews(before, after *v1alpha2.ReleaseStatus, now time.Time) (all []news) {
 	for _, review := range after.BreakGlassReviews {
 		isKnown := slices.ContainsFunc(before.BreakGlassReviews, func(known v1alpha2.PendingReview) bool { return known.ID == review.ID })
@@ -69,8 +67,6 @@ func candidateHas(status *v1alpha2.ReleaseStatus, digest string) bool {
 
 // needsVotes reports whether the candidate has reached the gate, and lacks approvals. While its attestation is missing, it is not
 // known whether code reviews are enough. The chat does not ask for an approval that would expire before the change window.
-//
-//guard:notify
 func needsVotes(status *v1alpha2.ReleaseStatus) bool {
 	approved := meta.FindStatusCondition(status.Conditions, v1alpha2.ConditionApproved)
 	if approved == nil || approved.Status == metav1.ConditionTrue || status.Blockers.Find(v1alpha2.ReasonAttestationMissing) != nil {
@@ -112,8 +108,6 @@ func breakGlassNews(status *v1alpha2.ReleaseStatus, review v1alpha2.PendingRevie
 }
 
 // switchNews returns the news of a completed switch. A repair has none, and a break-glass has had its own.
-//
-//guard:notify
 func switchNews(before, after *v1alpha2.ReleaseStatus, entry v1alpha2.HistoryEntry, now time.Time) []news {
 	isPromotion := entry.Reason == v1alpha2.SwitchPromote || entry.Reason == v1alpha2.SwitchReinstate
 	switch {

@@ -56,8 +56,6 @@ type Sender struct {
 }
 
 // New returns a Sender. It fails if an option is invalid or the key file has no key.
-//
-//guard:notify
 func New(o Options) (*Sender, error) {
 	if !isHTTPAddress(o.URL) {
 		return nil, errors.New("--notify-url is not a URL; use one such as https://hooks.example.com/countersign")

@@ -50,7 +50,6 @@ type message struct {
 	created time.Time
 }
 
-//guard:notify
 func newOutbox(o Options) (*outbox, error) {
 	transport := &http.Transport{
 		Proxy:               http.ProxyFromEnvironment,
@@ -82,8 +81,6 @@ func newOutbox(o Options) (*outbox, error) {
 }
 
 // post sends a request, and returns the response without its body.
-//
-//guard:notify
 func (s *outbox) post(ctx context.Context, address string, header http.Header, body []byte) (*http.Response, error) {
 	request, err := http.NewRequestWithContext(ctx, http.MethodPost, address, bytes.NewReader(body))
 	if err != nil {
@@ -100,7 +97,6 @@ func (s *outbox) post(ctx context.Context, address string, header http.Header, b
 	return response, nil
 }
 
-//guard:notify
 func (s *outbox) enqueueOrDrop(m message) {
 	select {
 	case s.queue <- m:
@@ -157,8 +153,6 @@ func (s *outbox) Close(ctx context.Context) error {
 
 // sendWithRetries retries a notification until the endpoint accepts or rejects it, or the deadline passes. If
 // ctx ends first, it puts the notification back into the queue for Close.
-//
-//guard:notify
 func (s *outbox) sendWithRetries(ctx context.Context, m message) {
 	// The time in the queue counts. After a long wait, there is one attempt.
 	waited := s.options.Now().Sub(m.created)

@@ -100,8 +100,6 @@ func (v Value) Text() (text string, isText bool) {
 }
 
 // Compare lists the differences between two values. All paths begin with under.
-//
-//guard:i6
 func Compare(under string, before, after any) []Difference {
 	return appendChanges(nil, under, Tree(before), Tree(after))
 }

@@ -32,8 +32,6 @@ var ErrTooLarge = errors.New("the data has too many fields or list items")
 func Of(data []byte) int { return estimate(data, structBytes) }
 
 // Unmarshal calls json.Unmarshal, unless the estimated result exceeds limit bytes.
-//
-//guard:i18
 func Unmarshal(data []byte, into any, limit int) error {
 	itemBytes := structBytes
 	if _, isUntyped := into.(*any); isUntyped {

@@ -60,8 +60,6 @@ type Setting struct {
 }
 
 // Settings identifies each line of a file that is not empty.
-//
-//guard:i6
 func Settings(file, text string) (settings []Setting) {
 	current := outline{{depth: math.MinInt, id: hashWithin(0, file)}}
 	for _, line := range splitLines(text) {

@@ -73,8 +73,6 @@ func (h Hunk) Heading() string {
 const maxLines = 100_000
 
 // CanCompare reports whether two texts are short enough for Compare.
-//
-//guard:i18
 func CanCompare(before, after string) bool {
 	return strings.Count(before, "\n")+strings.Count(after, "\n") <= maxLines
 }
@@ -82,8 +80,6 @@ func CanCompare(before, after string) bool {
 // Compare returns the differences between two texts, with up to context unchanged lines before and after each. An empty text has no lines.
 //
 // If only one text ends with a line break, it has one more line, which is empty.
-//
-//guard:i1
 func Compare(before, after string, context int) []Hunk {
 	oldLines := splitLines(before)
 	newLines := splitLines(after)
@@ -105,8 +101,6 @@ func splitLines(text string) []string {
 func endsWithEmptyLine(lines []string) bool { return len(lines) == 0 || lines[len(lines)-1] == "" }
 
 // compareLines returns all lines of both texts. Removed lines come before the lines that replace them.
-//
-//guard:i1
 func compareLines(before, after []string) (lines []Line) {
 	keptBefore, keptAfter := alignLines(before, after)
 	var i, j int // the next line of before, and of after
@@ -137,8 +131,6 @@ func compareLines(before, after []string) (lines []Line) {
 
 // A file can have the same line in many sections, such as "price: 4.95" for each country. A new country must not look like a new price
 // for the country above it. So alignLines first keeps the lines that are in the same section, and then equal lines between those.
-//
-//guard:i1
 func alignLines(before, after []string) (keptBefore, keptAfter []bool) {
 	keptBefore, keptAfter = align(withSections(before), withSections(after))
 	var i, j int
@@ -215,8 +207,6 @@ func newLine(kind Kind, index int, text, heading string) Line {
 // align finds a sequence of items that two lists have in common. It reports for each item whether it belongs to that sequence.
 //
 // The search is limited to about 100 differences. An item that only one list has is always a difference, so it needs no search.
-//
-//guard:i1
 func align(before, after []string) (keptBefore, keptAfter []bool) {
 	left := findSharedItems(before, after)
 	right := findSharedItems(after, before)
@@ -284,8 +274,6 @@ func joinWords(words []string, kept []bool) (spans []Span) {
 }
 
 // cutIntoHunks leaves out the unchanged lines that are more than context lines away from each change.
-//
-//guard:i1
 func cutIntoHunks(lines []Line, context int) (hunks []Hunk) {
 	context = min(context, len(lines))
 	end := 0 // the index after the last line that a hunk has

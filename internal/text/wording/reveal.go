@@ -24,8 +24,6 @@ func Hidden(r rune) bool {
 //
 // These are the Hidden characters, and letters that only look Latin in a word or host name that also has Latin letters.
 // For example, pay.example.com with a Cyrillic a becomes p\u0430y.example.com. A Russian or Greek sentence stays as it is.
-//
-//guard:i1
 func Reveal(text string) string {
 	text = replaceByCodes(text, func(r rune) bool { return r != '\n' && Hidden(r) })
 	if !strings.ContainsFunc(text, looksLatin) {

@@ -114,8 +114,6 @@ func Clock(at, now time.Time) string {
 
 // OneLine replaces control characters, line separators and changes of the text direction by spaces.
 // Messages quote user-chosen names, and such a character could hide a part or fake a line.
-//
-//guard:i16
 func OneLine(s string) string {
 	return strings.Map(func(c rune) rune {
 		isControl := c < 0x20 || (c >= 0x7F && c <= 0x9F)

@@ -50,8 +50,6 @@ func (f Finding) String() string {
 }
 
 // Verify returns at most one Finding for each Pod.
-//
-//guard:i25
 func Verify(status *v1alpha2.ReleaseStatus, services []Service, pods []Pod) (findings []Finding) {
 	for _, pod := range pods {
 		state := pod.stateIn(status.PodContent)
@@ -70,8 +68,6 @@ func Verify(status *v1alpha2.ReleaseStatus, services []Service, pods []Pod) (fin
 }
 
 // stateIn looks up the content of the Pod. The Pod that resolved the tags of a revision can still be draining after its promotion.
-//
-//guard:i25
 func (p Pod) stateIn(ledger []v1alpha2.PodContent) v1alpha2.ContentState {
 	ofRevision := v1alpha2.StateOfContent(ledger, p.Slot.Workload, strings.TrimSuffix(p.ContentHash, v1alpha2.FirstPodSuffix))
 	return cmp.Or(v1alpha2.StateOfContent(ledger, p.Slot.Workload, p.ContentHash), ofRevision)
@@ -79,10 +75,8 @@ func (p Pod) stateIn(ledger []v1alpha2.PodContent) v1alpha2.ContentState {
 
 func (s Service) slot() v1alpha2.Slot { return v1alpha2.SlotOf(v1alpha2.Deployment, s.Selector) }
 
-//guard:i25
 func (s Service) overlaps() bool { return s.Selector[v1alpha2.RoutableLabel] != "" }
 
-//guard:i25
 func (s Service) selects(pod Pod) bool {
 	if revision := s.Selector[v1alpha2.RevisionLabel]; revision != "" && revision != pod.ContentHash {
 		return false
@@ -95,8 +89,6 @@ func (s Service) selects(pod Pod) bool {
 
 // isAccountable reports whether the Pods behind the Service are to blame for a mismatch. They are not if a switch is just moving the
 // Service, or if its selector is wrong. The operator then completes the switch, or repairs the selector.
-//
-//guard:i25
 func (s Service) isAccountable(status *v1alpha2.ReleaseStatus) bool {
 	sw := status.Switch
 	switch {

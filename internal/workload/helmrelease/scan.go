@@ -15,8 +15,6 @@ const maxLine = 4096
 
 // MayHave reports whether the Helm release in the data of a Secret may contain an object. It scans the release in constant
 // memory, without a YAML parser. If it cannot rule the object out, for example in damaged or oversized data, it returns true.
-//
-//guard:i2
 func MayHave(data map[string][]byte, kind, name string) bool {
 	stream, err := decompress(data)
 	if err != nil {

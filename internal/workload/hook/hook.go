@@ -181,8 +181,6 @@ func RunsEarlier(job string) string {
 
 // Content returns what a pre-promotion Job inherits from a hook. It is the same for a manifest with its defaults, and before
 // and after Hold.
-//
-//guard:i20
 func Content(job *batchv1.Job) (v1alpha2.JobSpec, error) {
 	template := job.Spec.Template.DeepCopy()
 	template.ObjectMeta = metav1.ObjectMeta{Labels: template.Labels, Annotations: template.Annotations}
@@ -205,8 +203,6 @@ func Content(job *batchv1.Job) (v1alpha2.JobSpec, error) {
 const defaultBackoffLimit = 6
 
 // Hash identifies a result of Content, with 32 lower-case hex digits.
-//
-//guard:i1
 func Hash(content v1alpha2.JobSpec) string {
 	text := fmt.Appendf(nil, "countersign.dev/hook/v1 %d %d %s", content.TimeoutSeconds, content.BackoffLimit, content.Template.Raw)
 	sum := sha256.Sum256(text)
@@ -226,8 +222,6 @@ const (
 // Hold changes a new Job so that it starts no Pod, and does not end until the operator sets its completions to 0. Only an Indexed Job
 // allows that write. Kubernetes limits the names of such Jobs, so a Job with another name finishes immediately, and the operator has
 // to be faster than the deployment tool that deletes it.
-//
-//guard:i20
 func Hold(job *batchv1.Job) {
 	job.Spec.Parallelism = new(int32(0))
 	job.Spec.Suspend = new(false)

@@ -57,8 +57,6 @@ func (s Stored) SecretName() string { return s.Job + secretSuffix }
 
 // Describe reads the metadata of a Secret. It returns false unless the Secret stores a hook. The admission policies let only the
 // operator write a Secret with v1alpha2.ReleaseLabel.
-//
-//guard:i6
 func Describe(secret metav1.Object) (stored Stored, isHook bool) {
 	job, hasSuffix := strings.CutSuffix(secret.GetName(), secretSuffix)
 	_, isProtected := secret.GetLabels()[v1alpha2.ReleaseLabel]

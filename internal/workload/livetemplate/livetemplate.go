@@ -36,8 +36,6 @@ var rewrittenFields = []string{
 }
 
 // Template returns the template of a ReplicaSet with the values that one of its Pods has. differs is false if that changes nothing.
-//
-//guard:i6
 func Template(claimed corev1.PodTemplateSpec, pod *corev1.Pod) (actual corev1.PodTemplateSpec, differs bool, err error) {
 	var owners ownedFields
 	for _, entry := range pod.ManagedFields {
@@ -62,8 +60,6 @@ func Template(claimed corev1.PodTemplateSpec, pod *corev1.Pod) (actual corev1.Po
 }
 
 // valuesOfKeys ignores the further labels or annotations of a Pod, because many controllers add their own.
-//
-//guard:i6
 func valuesOfKeys(claimed, inPod map[string]string) map[string]string {
 	actual := maps.Clone(inPod)
 	maps.DeleteFunc(actual, func(key, _ string) bool {
@@ -75,8 +71,6 @@ func valuesOfKeys(claimed, inPod map[string]string) map[string]string {
 
 // A mesh points each probe that uses the network at its sidecar. If the Pod has an injected container, keepProxiedProbes gives the
 // containers of actual such probes of the template again.
-//
-//guard:i6
 func keepProxiedProbes(claimed, pod, actual corev1.PodSpec) {
 	containersOf := func(spec corev1.PodSpec) []corev1.Container {
 		return slices.Concat(spec.InitContainers, spec.Containers)
@@ -101,8 +95,6 @@ func keepProxiedProbes(claimed, pod, actual corev1.PodSpec) {
 }
 
 // correctValue returns what the template had in the place of a value of the Pod. It returns nil if the template had nothing there.
-//
-//guard:i6
 func correctValue(claimed, inPod any, owners ownedFields) any {
 	if claimed == nil && len(owners) == 0 {
 		return nil
@@ -122,7 +114,6 @@ func correctValue(claimed, inPod any, owners ownedFields) any {
 	return inPod
 }
 
-//guard:i6
 func correctObject(claimed, inPod map[string]any, owners ownedFields) map[string]any {
 	actual := map[string]any{}
 	for key, value := range inPod {
@@ -142,7 +133,6 @@ func correctObject(claimed, inPod map[string]any, owners ownedFields) map[string
 	return actual
 }
 
-//guard:i6
 func correctList(claimed, inPod []any, owners ownedFields) (actual []any) {
 	claimedByKey := map[string]any{}
 	for _, item := range claimed {

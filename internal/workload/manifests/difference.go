@@ -32,8 +32,6 @@ func Of(in Input) Live { return Live{normalForm(in), in.CheckTemplates, in.NodeP
 
 // Difference names the first difference to an attested form. It is empty if they match. A ConfigMap or
 // Service that the manifests lack makes no difference, and Covered does not return it.
-//
-//guard:i6
 func (l Live) Difference(attested json.RawMessage) string {
 	var want form
 	if len(attested) == 0 || json.Unmarshal(attested, &want) != nil {
@@ -131,8 +129,6 @@ const versionLabel = "app.kubernetes.io/version"
 //
 // For example, if example.com/shop:v1 becomes example.com/shop:v2, it returns example.com/shop and true. If a variable
 // of the container changes too, it returns nil and false.
-//
-//guard:i6
 func MovedImages(before, after json.RawMessage) (names []string, onlyVersions bool) {
 	oldRest, oldImages, oldErr := withoutVersions(before)
 	newRest, newImages, newErr := withoutVersions(after)
@@ -148,8 +144,6 @@ func MovedImages(before, after json.RawMessage) (names []string, onlyVersions bo
 }
 
 // withoutVersions removes the tags and digests from a form. It also returns the images as they were.
-//
-//guard:i6
 func withoutVersions(attested json.RawMessage) (rest []byte, images []string, err error) {
 	var f form
 	if err := json.Unmarshal(attested, &f); err != nil {
@@ -176,8 +170,6 @@ func withoutVersions(attested json.RawMessage) (rest []byte, images []string, er
 
 // removeVersions removes the tags and digests from the images of a template, and the versionLabel if it has one of
 // these tags. It returns the images as they were.
-//
-//guard:i6
 func removeVersions(template *corev1.PodTemplateSpec) (images []string) {
 	for _, containers := range [][]corev1.Container{template.Spec.InitContainers, template.Spec.Containers} {
 		for i, c := range containers {

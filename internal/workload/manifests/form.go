@@ -89,8 +89,6 @@ type Input struct {
 }
 
 // normalForm converts a Release and its objects to the form that is the same for manifests and for the cluster.
-//
-//guard:i6
 func normalForm(in Input) form {
 	f := form{Spec: normalSpec(in.Spec), Objects: map[string]object{}}
 	for _, workload := range in.Spec.Workloads {
@@ -123,8 +121,6 @@ func normalForm(in Input) form {
 }
 
 // normalSpec returns the normal form of the Release itself.
-//
-//guard:i6
 func normalSpec(from resolved.Spec) v1alpha2.ReleaseSpec {
 	spec := from.Written.DeepCopy()
 	if len(from.Absent) > 0 { // The manifests cannot show whether a Service that they lack belongs to an absent workload.
@@ -143,8 +139,6 @@ func normalSpec(from resolved.Spec) v1alpha2.ReleaseSpec {
 }
 
 // normalSource returns the normal form of a Deployment or CronJob in spec.workloads.
-//
-//guard:i6
 func normalSource(workload v1alpha2.Workload) object {
 	content := workload.DeepCopy()
 	hideChecksums(content.Pod())
@@ -157,8 +151,6 @@ func normalSource(workload v1alpha2.Workload) object {
 }
 
 // normalHook returns the normal form of the hook Job in a jobRef.
-//
-//guard:i6
 func normalHook(job v1alpha2.JobSpec) object {
 	template, _ := job.PodTemplate() // it comes from a Job
 	hideChecksums(&template)
@@ -201,8 +193,6 @@ func hideChecksums(template *corev1.PodTemplateSpec) {
 }
 
 // Covered returns the objects that an attested form has besides the Release. Git says nothing about any others, such as Secrets.
-//
-//guard:i6
 func Covered(attested json.RawMessage) (refs []v1alpha2.ConfigRef) {
 	var f struct {
 		Objects map[string]struct{} `json:"objects"`

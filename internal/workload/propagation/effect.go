@@ -46,8 +46,6 @@ type DryRun func(Metadata) (hash string, err error)
 //	team, app        the baseline, so app stays
 //
 // A required key stays even if it has an effect, because no dry run can show the object without it.
-//
-//guard:i1
 func (m Metadata) WithoutEffect(withAll string, dryRun DryRun) (Metadata, error) {
 	all := keysOf(slices.Sorted(maps.Keys(m.Labels)), slices.Sorted(maps.Keys(m.Annotations)))
 	if len(all) == 0 {

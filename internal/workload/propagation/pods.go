@@ -17,8 +17,6 @@ var nameLabels = []string{"app", "app.kubernetes.io/name"}
 // labels that identify the application, so those keep their keys and get another value. For example, if a Service selects tier=web:
 //
 //	{app: shop, tier: web, team: sales} becomes {app: countersign, tier: countersign, team: sales}
-//
-//guard:i4
 func Unselected(template map[string]string, selectors []*metav1.LabelSelector) map[string]string {
 	inherited := labels.Set(Filter(template))
 	mask := func(key string) {

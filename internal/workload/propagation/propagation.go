@@ -54,8 +54,6 @@ const (
 )
 
 // Filter returns the labels or annotations that an object inherits, or nil.
-//
-//guard:i2
 func Filter(from map[string]string) (inherited map[string]string) {
 	size := 0
 	for _, key := range slices.Sorted(maps.Keys(from)) {

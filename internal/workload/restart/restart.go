@@ -50,8 +50,6 @@ func Parse(annotations map[string]string) Request {
 }
 
 // Marks returns a hash of the marks that a change adds or changes. It is empty if there are none, or if the change does more.
-//
-//guard:i1
 func Marks(before, after *corev1.PodTemplateSpec) string {
 	oldTemplate, oldMarks := splitMarks(before)
 	newTemplate, newMarks := splitMarks(after)

@@ -63,8 +63,6 @@ var toolAnnotations = []string{
 
 // rulesOf returns the JSON of all of an object but its metadata and status. Many ingress controllers take rules from annotations, so
 // a route also keeps those.
-//
-//guard:i1
 func rulesOf(object *unstructured.Unstructured) []byte {
 	rules := maps.Clone(object.Object)
 	for _, field := range []string{"apiVersion", "kind", "metadata", "status"} {

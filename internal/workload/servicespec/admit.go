@@ -31,8 +31,6 @@ type Admitted struct {
 // Admit restores what the operator wrote to a Service, and saves the values of the manifest in annotations instead.
 // manager is the field manager of the request. Admit leaves invalid values and other values for the operator's keys in
 // place, so that the API server rejects them with a message.
-//
-//guard:i1
 func Admit(stored, sent *corev1.Service, manager string) Admitted {
 	a := Admitted{Service: sent.DeepCopy()}
 	a.Labels = Join(nil, sent.Labels)

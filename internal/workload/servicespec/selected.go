@@ -17,8 +17,6 @@ import (
 
 // Selected returns the Deployments among some workloads whose Pods a selector matches. A listed Service reaches only the first one.
 // Blue/green workloads come first, and within each strategy those that declare a target port.
-//
-//guard:i4
 func Selected(selector map[string]string, ports []corev1.ServicePort, workloads []v1alpha2.Workload) (selected []*v1alpha2.Workload) {
 	if len(selector) == 0 {
 		return nil
@@ -57,8 +55,6 @@ func DeclaresTargetPort(pod corev1.PodSpec, ports []corev1.ServicePort) bool {
 }
 
 // SelectorHash identifies the selector in the latest manifest. The signature for a change of that selector names this hash.
-//
-//guard:i6
 func SelectorHash(svc *corev1.Service) string {
 	sum := sha256.Sum256([]byte(EncodeSelector(Selector(svc))))
 	return hex.EncodeToString(sum[:16])

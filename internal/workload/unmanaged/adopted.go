@@ -11,8 +11,6 @@ import (
 
 // ToleratedPod returns the fields of a Pod that its replacement has to repeat during an adoption. They decide which code runs,
 // and what it can reach. The admission policy no-unapproved-pods compares the same fields.
-//
-//guard:i21
 func ToleratedPod(pod *corev1.PodSpec) corev1.PodSpec {
 	return corev1.PodSpec{
 		InitContainers:     adoptedContainers(pod.InitContainers, pod.Volumes),
@@ -30,7 +28,6 @@ func ToleratedPod(pod *corev1.PodSpec) corev1.PodSpec {
 	}
 }
 
-//guard:i21
 func adoptedContainers(containers []corev1.Container, volumes []corev1.Volume) (adopted []corev1.Container) {
 	mountsToken := func(mount corev1.VolumeMount) bool { return isTokenMount(mount, volumes) }
 	for _, c := range containers {

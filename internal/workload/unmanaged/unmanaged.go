@@ -55,8 +55,6 @@ type Rules struct {
 }
 
 // RulesOf returns the rules of a namespace.
-//
-//guard:i21
 func RulesOf(policies []v1alpha2.ApprovalPolicy, namespace string) (r Rules) {
 	if namespace == "kube-system" || namespace == v1alpha2.ProbeNamespace {
 		return r
