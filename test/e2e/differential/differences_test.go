@@ -119,7 +119,7 @@ var knownDifferences = []difference{
 	{
 		id:    "adopted-cronjob",
 		title: "CronJobs during onboarding",
-		cause: "A policy that denies unmanaged workloads also denies the Pods of a CronJob that nobody has approved yet. " +
+		cause: "A policy that denies unmanaged workloads also denies the Pods of a CronJob that is not approved yet. " +
 			"An existing CronJob therefore misses its runs until the first promotion.",
 		warning:    "starts no Job until the first promotion",
 		inStatus:   "starts no Job until the first promotion",
