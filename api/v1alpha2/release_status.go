@@ -754,7 +754,7 @@ type CandidateStatus struct {
 	// routes lists the Services whose workload or selector differs from the active revision. A user who resets one is an author.
 	Routes []CandidateRoute `json:"routes,omitempty" status:"internal"`
 	// servicesWithoutWorkload has the names in spec.services whose optional workload is absent. Admission reserves them before the
-	// promotion, so that nobody can take one during the switch.
+	// promotion, so that no user can take one during the switch.
 	ServicesWithoutWorkload []string `json:"servicesWithoutWorkload,omitempty" status:"internal"`
 	// takenServices maps each listed Service that another Release would get back with a rollback to that Release.
 	TakenServices map[string]string `json:"takenServices,omitempty" status:"internal"`

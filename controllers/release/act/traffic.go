@@ -240,8 +240,8 @@ func convertToClusterIP(patch map[string]any, svc *corev1.Service, ports []corev
 	}
 }
 
-// deleteStaleSlice needs one request for a terminating slice, which nobody but Kubernetes may delete if it has the Release's label.
-// Nobody can add a finalizer to a terminating object, so no user can make this fail.
+// deleteStaleSlice needs one request for a terminating slice, which only Kubernetes may delete if it has the Release's label.
+// A terminating object accepts no new finalizer, so no user can make this fail.
 func (a *Actor) deleteStaleSlice(ctx context.Context, namespace string, d effect.DeleteStaleSlice) error {
 	slice := caches.BlankEndpointSlice()
 	key := client.ObjectKey{Namespace: namespace, Name: d.Name}

@@ -27,7 +27,7 @@ import (
 // Before people vote, the Jobs of package pin show which images the tags of a candidate stand for. A tag is resolved when
 // status.candidate.images lists it: with its digest, or without one if a node has reported that the image was imported.
 //
-// A Job can fail: the cluster denies its Pod, or somebody deletes or evicts it. A first Pod then resolves the tags of the color,
+// A Job can fail: the cluster denies its Pod, or a user deletes or evicts it. A first Pod then resolves the tags of the color,
 // and the operator retries the Job for all other tags. Approvals promote no candidate with an unresolved tag. It still gets a digest,
 // because a break-glass request has to name one. But where nothing may start before the approval, it gets none (tagThatNeedsDigest).
 

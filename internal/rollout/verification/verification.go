@@ -19,7 +19,7 @@
 // The ledger is committed before the writes that start Pods. Promoted content stays in it for as long as a Pod can have it, because an
 // in-place update can leave Pods of several earlier revisions.
 //
-// What it cannot repair, it reports: a listed Service that leads elsewhere, and a Pod with other images than its revision. See outward.go.
+// It reports what it cannot repair: a listed Service that leads elsewhere, and a Pod with other images than its revision. See outward.go.
 //
 // The stage also gives each Pod the label with its role, if its revision sets spec.podRoleLabel.
 package verification
