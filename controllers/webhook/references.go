@@ -83,13 +83,17 @@ func releaseOf(ctx context.Context, live client.Reader, namespace string, ref v1
 
 // newReferences returns the objects in spec.workloads that the previous spec does not name.
 func (r *request) newReferences() []v1alpha2.WorkloadSpec {
-	refs := r.new.References()
 	if r.old == nil {
-		return refs
+		return r.new.References()
 	}
-	oldRefs := r.old.References()
-	return slices.DeleteFunc(refs, func(ref v1alpha2.WorkloadSpec) bool {
-		return slices.ContainsFunc(oldRefs, func(old v1alpha2.WorkloadSpec) bool { return old.SourceRef() == ref.SourceRef() })
+	return referencesOnlyIn(r.new, r.old)
+}
+
+// referencesOnlyIn returns the objects in spec.workloads of a Release that another version of it does not name.
+func referencesOnlyIn(rel, other *v1alpha2.Release) []v1alpha2.WorkloadSpec {
+	otherRefs := other.References()
+	return slices.DeleteFunc(rel.References(), func(ref v1alpha2.WorkloadSpec) bool {
+		return slices.ContainsFunc(otherRefs, func(otherRef v1alpha2.WorkloadSpec) bool { return otherRef.SourceRef() == ref.SourceRef() })
 	})
 }
 

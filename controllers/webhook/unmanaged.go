@@ -192,9 +192,7 @@ func (w *Webhook) warnOfDeniedFormerWorkloads(ctx context.Context, r *request) e
 	if r.isCreate() {
 		return nil
 	}
-	removed := slices.DeleteFunc(r.old.References(), func(old v1alpha2.WorkloadSpec) bool {
-		return slices.ContainsFunc(r.new.References(), func(ref v1alpha2.WorkloadSpec) bool { return ref.SourceRef() == old.SourceRef() })
-	})
+	removed := referencesOnlyIn(r.old, r.new)
 	if len(removed) == 0 || w.Live == nil {
 		return nil
 	}
