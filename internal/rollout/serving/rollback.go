@@ -30,8 +30,8 @@ func (s *State) RollbackTarget() *v1alpha2.RevisionStatus {
 // The Pods of the target call the active backends until the switch. If their readiness depends on those, they need the rollback.
 func (s *State) whyRollbackWaits(target *v1alpha2.RevisionStatus) string {
 	isReady := func(deployment *world.Instance) bool { return hasReadyPod(target, deployment) }
-	restoresBackend := s.in.EnvironmentOf(target).Any(isReady) || s.changesInPlaceBackend(target)
 	return whyNotReady(s.in, target, func(deployment *world.Instance) bool {
+		restoresBackend := s.in.EnvironmentOf(target).Any(isReady) || s.changesInPlaceBackend(target)
 		return restoresBackend && s.isDownInBothRevisions(target, deployment)
 	})
 }
