@@ -69,6 +69,24 @@ func (s *shop) runHook(t *testing.T, version string) (ran bool) {
 	return ran
 }
 
+func TestAHookOverwritesNoOtherSecret(t *testing.T) {
+	sharedPool.join(t)
+	s := openShop(t)
+	s.allow(t, s.Namespace, "edit", email("dev"))
+	s.Apply(t, "dev", s.manifest(t, "v1", withHookStep))
+	s.Await(t, "the status names the missing Job", waitsForJob("migrate-*"))
+	other := s.object("v1", "Secret", "migrate-1.countersign-hook", fieldsOf{}, fieldsOf{"data": fieldsOf{"key": "a2VwdA=="}})
+	s.Apply(t, framework.Admin, other)
+	s.Apply(t, "dev", s.hookJob("migrate-1", "countersign.local/migrations:v1", preUpgrade))
+
+	// The operator handles the hooks of a namespace together, so it has seen the first Job when it has stored this one.
+	s.runHook(t, "v1")
+	secret, err := s.admin.resource("secrets", s.Namespace).Get(framework.Context(), other.GetName(), metav1.GetOptions{})
+	if err != nil || fmt.Sprint(secret.Object["data"]) != fmt.Sprint(other.Object["data"]) {
+		t.Errorf("the Secret is now %v (error: %q)", secret, text(err))
+	}
+}
+
 // stepRan fails unless the Job of the step has the image and the ConfigMap of a version of the hook.
 func (s *shop) stepRan(t *testing.T, rel *v1alpha2.Release, version string) {
 	t.Helper()

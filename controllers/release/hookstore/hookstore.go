@@ -296,10 +296,14 @@ func (r *Reconciler) storeJob(ctx context.Context, job *batchv1.Job, isNamed, ra
 	err = r.Client.Create(ctx, secret.DeepCopy(), direct)
 	if apierrors.IsAlreadyExists(err) {
 		patch := act.Patch{}.
+			Test("true", "metadata", "labels", v1alpha2.HookLabel). // The author of the Job may have no access to another Secret.
 			Set(secret.Labels, "metadata", "labels").
 			Set(secret.Annotations, "metadata", "annotations").
 			Set(secret.Data, "data")
-		err = r.Client.Patch(ctx, secret, patch, direct)
+		err = act.AsConflict(r.Client.Patch(ctx, secret, patch, direct))
+	}
+	if apierrors.IsConflict(err) {
+		return fmt.Errorf("another Secret has the name %s; delete it, or rename the Job", secret.Name)
 	}
 	return err
 }
