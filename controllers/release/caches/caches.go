@@ -101,7 +101,9 @@ func newTransform[T client.Object](trim func(T)) toolscache.TransformFunc {
 		if !is {
 			return nil, fmt.Errorf("unexpected type %T in the cache", o)
 		}
-		object.SetManagedFields(nil)
+		if _, isPod := o.(*corev1.Pod); !isPod { // TrimPod first reads when the kubelet wrote the status.
+			object.SetManagedFields(nil)
+		}
 		delete(object.GetAnnotations(), corev1.LastAppliedConfigAnnotation)
 		trim(object)
 		return o, nil

@@ -98,6 +98,37 @@ func failsReadinessProbe(p *corev1.Pod, s corev1.ContainerStatus) bool {
 // statusDelay is how long the kubelet can take to report a restart.
 const statusDelay = 2 * time.Second
 
+// maxReportDelay separates a late report from a later write with another cause, such as a resize.
+const maxReportDelay = time.Minute
+
+// reportDelay returns how much later than usual the kubelet has written the last change of a Pod. It writes the status of one Pod at
+// a time, so a busy node can need longer than a restart counts as a failure.
+func reportDelay(p *corev1.Pod) time.Duration {
+	var changes []time.Time
+	for _, c := range p.Status.Conditions {
+		changes = append(changes, c.LastTransitionTime.Time)
+	}
+	for _, s := range slices.Concat(p.Status.InitContainerStatuses, p.Status.ContainerStatuses) {
+		if running := s.State.Running; running != nil {
+			changes = append(changes, running.StartedAt.Time)
+		}
+		if exit := s.State.Terminated; exit != nil {
+			changes = append(changes, exit.FinishedAt.Time)
+		}
+	}
+	write := world.Find(p.ManagedFields, func(entry *metav1.ManagedFieldsEntry) bool {
+		return entry.Manager == "kubelet" && entry.Subresource == "status" && entry.Time != nil
+	})
+	if write == nil || len(changes) == 0 {
+		return 0
+	}
+	delay := write.Time.Sub(slices.MaxFunc(changes, time.Time.Compare)) - statusDelay
+	if delay > maxReportDelay {
+		return 0
+	}
+	return max(delay, 0)
+}
+
 func transitionTime(p *corev1.Pod, kind corev1.PodConditionType) metav1.Time {
 	for _, c := range p.Status.Conditions {
 		if c.Type == kind {
@@ -120,6 +151,7 @@ func faultOfExit(p *corev1.Pod, s corev1.ContainerStatus, exit *corev1.Container
 	if running := s.State.Running; running != nil {
 		fault.Exits = max(1, s.RestartCount)
 		fault.RestartTime = running.StartedAt.UTC()
+		fault.ReportDelay = reportDelay(p)
 	}
 
 	container := containerNamed(p, s.Name)

@@ -7,6 +7,7 @@ import (
 	"reflect"
 	"strings"
 	"testing"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -106,6 +107,35 @@ func TestFaultsNameTheCause(t *testing.T) {
 		}
 		if startSecond != c.startSecond || fault.IsOver != c.isOver {
 			t.Errorf("%s: it started at second %d, and has the fault %+v", name, startSecond, fault)
+		}
+	}
+}
+
+func TestTheCacheKeepsTheDelayOfARestartReport(t *testing.T) {
+	restart := time.Unix(1000, 0)
+	for name, row := range map[string]struct{ readyAfter, writtenAfter, want time.Duration }{
+		"on time":                      {0, time.Second, 0},
+		"late":                         {0, 22 * time.Second, 20 * time.Second},
+		"the container starts slowly":  {22 * time.Second, 22 * time.Second, 0},
+		"a much later write of status": {0, time.Hour, 0},
+	} {
+		pod := &corev1.Pod{Spec: corev1.PodSpec{Containers: []corev1.Container{{Name: "app"}}}}
+		pod.ManagedFields = []metav1.ManagedFieldsEntry{
+			{Manager: "kubelet", Subresource: "status", Time: &metav1.Time{Time: restart.Add(row.writtenAfter)}},
+		}
+		pod.Status.Conditions = []corev1.PodCondition{
+			{Type: corev1.PodReady, Status: corev1.ConditionTrue, LastTransitionTime: metav1.NewTime(restart.Add(row.readyAfter))},
+		}
+		status := corev1.ContainerStatus{Name: "app", Ready: true, RestartCount: 1}
+		status.State.Running = &corev1.ContainerStateRunning{StartedAt: metav1.NewTime(restart)}
+		status.LastTerminationState.Terminated = &corev1.ContainerStateTerminated{ExitCode: 1}
+		pod.Status.ContainerStatuses = []corev1.ContainerStatus{status}
+
+		if _, err := newTransform(TrimPod)(pod); err != nil {
+			t.Fatal(err)
+		}
+		if got := firstFault(pod).ReportDelay; got != row.want || pod.ManagedFields != nil {
+			t.Errorf("%s: got the delay %s and %d field managers, want %s and none", name, got, len(pod.ManagedFields), row.want)
 		}
 	}
 }

@@ -83,6 +83,25 @@ func exits(count int, container string, code int32, delay int, seconds ...int) e
 	}
 }
 
+// restartsUnseen makes a container restart at some seconds. The kubelet reports each restart after a delay.
+func restartsUnseen(count, delay int, seconds ...int) event {
+	return func(m *moment, r *Revision) {
+		for i, second := range seconds {
+			fault := world.Fault{Container: "app", Exits: int32(i + 1), ExitCode: 1, ExitTime: at(second), RestartTime: at(second), IsOver: true}
+			fault.ReportDelay = time.Duration(delay) * time.Second
+			pods(count, second+delay, forever, world.Pod{Ready: true, Faults: []world.Fault{fault}})(m, r)
+		}
+	}
+}
+
+func TestACrashCountsIfTheKubeletReportsItLate(t *testing.T) {
+	for delay, want := range map[int]string{0: "rollback at 205", 30: "rollback at 235"} {
+		if got := observe([]event{restartsUnseen(1, delay, 100, 200)}); got != want {
+			t.Errorf("with a delay of %d seconds: got %q, want %q", delay, got, want)
+		}
+	}
+}
+
 func checkFails(fault world.CheckFault, from, until int) event {
 	return func(m *moment, r *Revision) {
 		result := &r.Checks[0].Result

@@ -115,7 +115,7 @@ func (a *assessor) assessFault(w Workload, fault world.Fault) *Failure {
 	case fault.IsOver && (mayRecover || !lastChange.After(a.SwitchTime)):
 		return nil
 	case fault.IsOver:
-		if isForgotten := a.expireAt(lastChange.Add(restartPenalty)); isForgotten {
+		if isForgotten := a.expireAt(lastChange.Add(fault.ReportDelay + restartPenalty)); isForgotten {
 			return nil
 		}
 	case mayRecover:

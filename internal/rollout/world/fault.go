@@ -20,6 +20,8 @@ type Fault struct {
 	Exits, ExitCode int32 `json:",omitempty"`
 	// RunTime and ExitTime are the start and the end of the run that has exited. RestartTime is zero until the next run starts.
 	RunTime, ExitTime, RestartTime time.Time `json:",omitzero"`
+	// ReportDelay is how much later than usual the kubelet has reported the restart.
+	ReportDelay time.Duration `json:",omitempty"`
 	// IsOver is true if the container is ready again, or the Pod has ended.
 	IsOver bool `json:",omitempty"`
 }
