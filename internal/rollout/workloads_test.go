@@ -301,6 +301,23 @@ func TestARollbackWaitsForNoPodThatNeedsIt(t *testing.T) {
 			w.run()
 			w.wantsBackend("api", "api", green)
 		},
+		"the advice for a cold target that cannot start releases a fix": func(t *testing.T) {
+			w := secondObserved(t)
+			w.pass(2 * time.Hour)
+			w.colors[blue].staysBroken = true
+			w.colors[blue].missing = 3
+			w.colors[blue].trouble = "ImagePullBackOff"
+			w.askRollback("olga")
+			w.run()
+			w.wantsStalled(v1alpha2.ReasonRollbackImpossible, v1alpha2.RollbackAnnotation+"-")
+
+			delete(w.rel.Annotations, v1alpha2.RollbackAnnotation)
+			w.colors[blue].staysBroken = false
+			w.edit("v3")
+			w.run()
+			w.promoteSpec()
+			w.wantsServing(blue, "shop")
+		},
 		"the advice for a rollback that waits releases a fix": func(t *testing.T) {
 			w := secondObserved(t)
 			breakFrontends(w)

@@ -153,7 +153,8 @@ func (s *State) rollBackIfPodsAreAvailable(to v1alpha2.RevisionStatus, idle worl
 	if s.whyRollbackWaits(&to) != "" || !idle.HasOnlyNewestTemplate() {
 		s.pendingRollback = new(collectEvidence("", s.environment().Pods()))
 		if trouble := s.in.TroubleSuffix(to.Color); trouble != "" {
-			s.reportImpossibleRollback(requester, s.Active.Replaced, "its Pods do not start"+trouble)
+			s.reportImpossibleRollback(requester, s.Active.Replaced, "its Pods do not start"+trouble).
+				Advise("To release a fix instead, first withdraw the request: %s", s.howToWithdrawRequest())
 		}
 		return
 	}
