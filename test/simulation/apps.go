@@ -68,6 +68,9 @@ func (s *sim) symptom(image string) world.CheckFault {
 	if a := s.ailments[image]; s.clock.Before(a.until) {
 		return a.fault
 	}
+	if s.dependencyFails(image) {
+		return world.Refused
+	}
 	at := s.sickAt[image]
 	switch behaviour, sick := behaviorOf(image), !at.IsZero() && !s.clock.Before(at); {
 	case behaviour == failsTest, behaviour == sickLater && sick:

@@ -30,6 +30,7 @@ func (s *sim) settleDown() {
 	s.plantPodAtEnd()
 	s.withdrawAtEnd()
 	s.helmAtEnd()
+	s.loseDependencyAtEnd()
 	switch n, app := s.rng.IntN(5), s.parts.app; {
 	case s.parts.start.chance(300):
 		s.withdrawAfterStart()

@@ -65,6 +65,7 @@ var reached = []string{
 	"workers started before a rollback", "changes of a server vetoed", "promotions after the check of a server", crashesBetweenServices,
 	"attempts to take a free name", "attempts to change a returned Service", "attempts to replace a routed Service",
 	"writes denied permanently",
+	"recoveries from a bad backend", "recoveries from a revision that holds the database", "scale-ups within a quota",
 	"unapproved endpoints terminated", "Pods of a kept ReplicaSet terminated", "grace periods limited",
 }
 

@@ -26,6 +26,8 @@
 // roll back after its Service was deleted or replaced. Finalizers and long grace periods let Pods outlive their Deployment. The
 // oracle compares the endpoints with what people have promoted or approved, and checks that no promoted Pod is terminated for that.
 //
+// The two colors can share a backend that their readiness probes call, a database with few connections, or a quota.
+//
 // A server can be optional. One apply then enables or disables it, and the Release keeps listing its Service.
 //
 // The squatter passes admission. She takes the names that the active revision or the rollback target lists, and changes Services that

@@ -80,6 +80,8 @@ type parts struct {
 	budget part
 	// adoptions lets policies refuse unknown authors, except during an adoption.
 	adoptions part
+	// dependencies makes the colors compete for a quota or a database, or depend on a server.
+	dependencies dependencies
 }
 
 func newParts(seed uint64) parts {
@@ -111,6 +113,7 @@ func newParts(seed uint64) parts {
 		workerService: partOf(seed, 0x6d61696c, seed%3 > 0),
 		servers:       partOf(seed, 0x63617274, slices.Contains([]uint64{1, 8, 9}, seed%14)),
 		optional:      partOf(seed, 0x6f7074, seed/14%4 != 3),
+		dependencies:  dependencies{part: partOf(seed, 0x646570, seed%3 == 0)},
 	}
 }
 

@@ -159,7 +159,9 @@ func (s *sim) rollPods(d *appsv1.Deployment) {
 		unavailable = desired
 	}
 	for n := len(current); n < desired && n+len(older) < desired+surge && !(recreates && s.hasOlderPods(d, hash)); n++ {
-		s.startPod(d, hash)
+		if !s.exceedsQuota(d) {
+			s.startPod(d, hash)
+		}
 	}
 	for _, p := range older {
 		if ready(p) && available-1 < desired-unavailable {
@@ -231,6 +233,11 @@ func (s *sim) deploymentStatus(d *appsv1.Deployment) {
 		st.ReadyReplicas++
 		if !s.clock.Before(readySince(p).Add(time.Duration(d.Spec.MinReadySeconds) * time.Second)) {
 			st.AvailableReplicas++
+		}
+	}
+	if st.UpdatedReplicas < *d.Spec.Replicas && s.exceedsQuota(d) {
+		st.Conditions = []appsv1.DeploymentCondition{
+			{Type: appsv1.DeploymentReplicaFailure, Status: corev1.ConditionTrue, Message: "exceeded quota: pods"},
 		}
 	}
 	have := s.server.get(keyOf(d)).(*appsv1.Deployment)
