@@ -318,6 +318,17 @@ func TestARollbackWaitsForNoPodThatNeedsIt(t *testing.T) {
 			w.promoteSpec()
 			w.wantsServing(blue, "shop")
 		},
+		"the status explains a cold target, also while the active revision fails": func(t *testing.T) {
+			w := secondObserved(t)
+			w.pass(10 * time.Second)
+			w.colors[blue] = &color{staysBroken: true, trouble: "ImagePullBackOff"}
+			w.colors[green].missing = 3
+			w.askRollback("olga")
+			w.step()
+			w.colors[blue].missing = 3
+			w.run()
+			w.wantsStalled(v1alpha2.ReasonRollbackImpossible, "as olga requested, because its Pods do not start")
+		},
 		"the advice for a rollback that waits releases a fix": func(t *testing.T) {
 			w := secondObserved(t)
 			breakFrontends(w)

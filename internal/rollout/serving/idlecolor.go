@@ -68,6 +68,14 @@ func (s *State) handleFailureWithoutPrevious(why string) {
 	}
 }
 
+// continueReclaim deploys the replaced revision to a color that the operator takes back, unless a request has done that.
+func (s *State) continueReclaim() {
+	isReclaiming := s.Active != nil && s.Active.IdleColor == v1alpha2.IdleColorReclaimed
+	if isReclaiming && !s.isSwitching() && s.rollbackRequester() == "" && s.canReclaimIdleColor() {
+		s.reclaimIdleColor(*s.Active.Retired)
+	}
+}
+
 func (s *State) canReclaimIdleColor() bool {
 	target := s.Active.Retired
 	if s.Active.IdleColor == "" || target == nil || s.Active.Irreversible {

@@ -66,17 +66,11 @@ import (
 func (s *State) IsObserving() bool { return s.Active != nil && s.Active.CompletionTime == nil }
 
 // observeActiveRevision watches the active revision until it was healthy for observationSeconds. It rolls back if the
-// revision fails and the previous one is better, or if a user requests a rollback.
+// revision fails and the previous one is better.
 func (s *State) observeActiveRevision() {
-	if sw := s.traffic.PatchingSwitch(); sw != nil && sw.Reason.Promotes() {
-		s.watchUnfinishedPromotion(sw)
-		return
-	}
-	if s.traffic.IsRollingBack() {
-		return
-	}
-	rollbackStarted := s.rollBackIfRequested()
-	if rollbackStarted || !s.IsObserving() {
+	sw := s.traffic.PatchingSwitch()
+	isPromoting := sw != nil && sw.Reason.Promotes()
+	if isPromoting || s.traffic.IsRollingBack() || s.SwitchRequest != nil || !s.IsObserving() {
 		return
 	}
 

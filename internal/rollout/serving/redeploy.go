@@ -50,10 +50,6 @@ func (s *State) redeployPreviousIfRequested() {
 
 	idle := s.idleEnvironmentOf(target)
 	requester := s.rollbackRequester()
-	if requester == "" && active.IdleColor == v1alpha2.IdleColorReclaimed && s.canReclaimIdleColor() {
-		s.reclaimIdleColor(*target)
-		return
-	}
 	if requester == "" {
 		s.keepRedeployedRevision(*target, idle)
 		return

@@ -219,6 +219,35 @@ func (s *State) withReplacedPorts(refs []v1alpha2.RoutedService) []v1alpha2.Rout
 	return refs
 }
 
+// rollBackOnRequest follows an unfinished promotion, or a request for a rollback.
+func (s *State) rollBackOnRequest() {
+	switch sw := s.traffic.PatchingSwitch(); {
+	case sw != nil && sw.Reason.Promotes():
+		s.watchUnfinishedPromotion(sw)
+	case sw == nil || sw.Reason != v1alpha2.SwitchRollback:
+		s.rollBackIfRequested()
+		s.redeployPreviousIfRequested()
+	}
+}
+
+// rollBackIfDeploymentIsGone prefers a rollback to a new Deployment during the observation or after a change of the spec. It is faster.
+func (s *State) rollBackIfDeploymentIsGone() {
+	active := s.Active
+	if active == nil || s.isSwitching() || s.in.IsUninstalled() {
+		return
+	}
+	isGone := s.environment().Any(func(d *world.Instance) bool { return !d.Exists && !d.IsTerminating() })
+	isInDoubt := s.IsObserving() || active.RevisionHash != s.in.RevisionHash
+	if !isGone || !isInDoubt || active.Irreversible || active.Health.PreviousFailureTime != nil {
+		return
+	}
+	if target := s.RollbackTarget(); target != nil {
+		s.startRollback(*target, activeWasDeleted, "")
+	}
+}
+
+const activeWasDeleted = "The active Deployment was deleted"
+
 // watchUnfinishedPromotion rolls back a promotion that cannot finish, while some Services already select the candidate.
 func (s *State) watchUnfinishedPromotion(sw *v1alpha2.SwitchStatus) {
 	target := s.targetOfUnfinishedPromotion()

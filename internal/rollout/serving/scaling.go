@@ -234,7 +234,7 @@ func (s *State) syncActiveDeployments() {
 		switch {
 		case deployment.Slot.Kind != v1alpha2.Deployment:
 		case deployment.Slot.IsInPlace() && !isIntact: // Package inplace writes its content and its replicas together.
-		case deployment.Exists && (deployment.Paused || deployment.Replicas != replicas):
+		case deployment.IsManaged() && (deployment.Paused || deployment.Replicas != replicas):
 			s.out.Scale(deployment, replicas, "the active revision follows the replicas of the spec")
 		case deployment.IsTerminating() || s.isSwitching():
 		// Wait.
@@ -246,18 +246,9 @@ func (s *State) syncActiveDeployments() {
 	}
 }
 
-// restoreActiveDeployment writes the approved template again. Running Pods serve until their replacements are ready. If the Deployment
-// is gone during the observation or after a change of the spec, the operator prefers a rollback, which is faster.
+// restoreActiveDeployment writes the approved template again. Running Pods serve until their replacements are ready.
 func (s *State) restoreActiveDeployment(deployment *world.Instance) {
-	const deleted = "The active Deployment was deleted"
 	active := s.Active
-	isInDoubt := s.IsObserving() || active.RevisionHash != s.in.RevisionHash
-	prefersRollback := !deployment.Exists && !active.Irreversible && isInDoubt && active.Health.PreviousFailureTime == nil
-	if target := s.RollbackTarget(); target != nil && prefersRollback {
-		s.startRollback(*target, deleted, "")
-		return
-	}
-
 	content := s.in.ContentOf(&active.RevisionStatus)
 	canRestore := content != nil && !deployment.Foreign && s.restoreConfigCopies(active.Config)
 	switch {
@@ -270,6 +261,6 @@ func (s *State) restoreActiveDeployment(deployment *world.Instance) {
 		s.out.Alarm(v1alpha2.ReasonDrifted, "The active Deployment %s was modified, and the operator cannot restore it", deployment.Name).
 			Advise("Promote a new revision, or roll back")
 	case !canRestore && active.Irreversible:
-		s.reportIrreversibleFailure(deleted)
+		s.reportIrreversibleFailure(activeWasDeleted)
 	}
 }

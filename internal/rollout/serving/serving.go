@@ -128,7 +128,10 @@ func Watch(in *world.World, services traffic.State) State {
 	// 4. Ask for a switch. The first request wins, so a rollback comes before each change of the Services. An apply is
 	// one way to request that rollback, so detectRollbackByApply comes before the observation.
 	s.detectRollbackByApply()
+	s.rollBackOnRequest()
 	s.observeActiveRevision()
+	s.rollBackIfDeploymentIsGone()
+	s.continueReclaim()
 	s.endObservationIfRequested()
 	s.passedImages = nextPassedImages(in, s.Active, s.RolledBackRevision, s.ReadyPods)
 	s.measureAfterRollback()
@@ -136,10 +139,9 @@ func Watch(in *world.World, services traffic.State) State {
 	s.repairDriftedServices()
 	s.endOverlapIfDue()
 
-	// 5. Recreate missing objects of the active and previous revisions, and free capacity for pending Pods. The redeployment
-	// waits if step 4 has asked for a switch. makeRoom is last, because it must not take Pods that a rollback needs.
+	// 5. Recreate missing objects of the active and previous revisions, and free capacity for pending Pods. makeRoom is last,
+	// because it must not take Pods that a rollback needs.
 	s.storeActiveRevisionIfLost()
-	s.redeployPreviousIfRequested()
 	s.startPreviousAfterReturn()
 	s.stopFailedWorkloads()
 	s.replaceLostPodsAfterRollback()
@@ -152,7 +154,7 @@ func Watch(in *world.World, services traffic.State) State {
 }
 
 // SyncDeployments scales and repairs the Deployments of the active and the previous revision, after it is
-// clear whether this decision starts a promotion. The result requests a rollback if the active Deployment is gone.
+// clear whether this decision starts a promotion.
 func SyncDeployments(s State, idleUse effect.IdleColorUse, promotion *effect.SwitchRequest) State {
 	s.copyStatusFields()
 

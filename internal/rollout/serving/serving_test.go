@@ -61,7 +61,7 @@ func TestRecordingARollback(t *testing.T) {
 }
 
 func TestObservingTheActiveRevision(t *testing.T) {
-	step := func(p *Case, s *State) { s.observeActiveRevision() }
+	step := func(p *Case, s *State) { s.rollBackOnRequest(); s.observeActiveRevision() }
 	tables.Step(t, All(WithPrevious, Observed), step, []Row{
 		{"it passes", liveCheck(v1alpha2.CheckPassed), "check live, event ReleaseFinished, active.completionTime=now, active.observedTime=now, +checks"},
 		{"an irreversible revision passes", Irreversible, "event ReleaseFinished, active.completionTime=now, active.observedTime=now"},
@@ -85,7 +85,7 @@ func TestObservingTheActiveRevision(t *testing.T) {
 }
 
 func TestWatchingAHalfFinishedPromotion(t *testing.T) {
-	step := func(p *Case, s *State) { s.observeActiveRevision() }
+	step := func(p *Case, s *State) { s.rollBackOnRequest() }
 	tables.Step(t, All(WithCandidate, WithAdminService, Promoting, ShopSwitched), step, []Row{
 		{"it has time left", AsIs, "wake 4m59s"},
 		{"no deadline", func(p *Case) { p.Status.Switch.To.ProgressDeadlineSeconds = 0 }, NoEffect},
@@ -240,6 +240,7 @@ func TestKeepingTheDeployments(t *testing.T) {
 		{"the previous one is changed", All(ScaledUp, GreenChanged), "Scale(blue 5)"},
 		{"both are terminating", All(ScaledUp, GreenTerminating, BlueTerminating), NoEffect},
 		{"the active one is changed", BlueChanged, restoresBlue},
+		{"it is foreign", All(ScaledUp, NoPrevious, BlueForeign), "alarm Drifted"},
 		{"it is changed, and its revision is lost", All(BlueChanged, NewSpec), "alarm Drifted"},
 		{"the active one is deleted", BlueGone, restoresBlue},
 		{"it is deleted during a switch", All(BlueGone, Promoting), NoEffect},
@@ -251,7 +252,7 @@ func TestKeepingTheDeployments(t *testing.T) {
 }
 
 func TestRecreatingTheActiveDeployment(t *testing.T) {
-	step := func(p *Case, s *State) { s.restoreActiveDeployment(&p.Blue) }
+	step := func(p *Case, s *State) { s.rollBackIfDeploymentIsGone(); s.syncActiveDeployments() }
 	tables.Step(t, All(BlueGone, WithCopy, func(p *Case) { p.Status.Active.Config = SettingsOnly }), step, []Row{
 		{"from the spec", AsIs, restoresBlue},
 		{"a foreign object blocks a copy", ForeignCopy, NoEffect},
