@@ -178,6 +178,30 @@ func TestRollbackTargetOfAnAdoptionKeepsItsConfiguration(t *testing.T) {
 	})
 }
 
+// The operator may not keep or recreate the ServiceAccount of Pods that no approver has seen, so the status has to name it.
+func TestAdoptionNamesAPrunedServiceAccount(t *testing.T) {
+	sharedPool.join(t)
+	s := openRunningChart(t)
+	account := s.object("v1", "ServiceAccount", "old", fieldsOf{}, fieldsOf{})
+	s.Apply(t, "dev", account)
+	withAccount := s.web(t, "v1", "settings-red")
+	set("spec.template.spec.serviceAccountName", "old")(withAccount)
+	s.Apply(t, "dev", withAccount)
+	s.awaitField(t, "deployments", "shop", "status.observedGeneration", int64(2))
+	s.arrive(t)
+	s.Apply(t, "dev", s.web(t, "v2", "settings-red"))
+	s.delete(t, account)
+
+	rel := s.Await(t, "the status names the ServiceAccount", func(r *v1alpha2.Release) bool {
+		return strings.Contains(strings.Join(r.Status.Warnings, " "), "ServiceAccount old")
+	})
+	t.Log(framework.Describe(rel), rel.Status.Warnings)
+	s.wantsServed(t, "v1", "red")
+	s.Apply(t, "dev", account)
+	s.approveAndRollBack(t, func() { s.wantsServed(t, "v2", "red") })
+	s.wantsServed(t, "v1", "red")
+}
+
 // Kustomize names a ConfigMap by its content, and Argo CD or Flux prunes the old one after it has applied the rest.
 func TestAdoptionOutlivesAPrunedConfigMap(t *testing.T) {
 	sharedPool.join(t)

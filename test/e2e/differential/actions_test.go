@@ -205,7 +205,7 @@ func (r *run) decide(a action, s situation) {
 		}
 		r.compare(beforeApproval, s)
 	default:
-		r.promote(next)
+		r.promote(a, next)
 	}
 }
 
@@ -228,7 +228,7 @@ func (r *run) vote(send func(t framework.T, user, digest string) error) {
 	}
 }
 
-func (r *run) promote(next values) {
+func (r *run) promote(a action, next values) {
 	earlier := r.approved
 	r.previous = nil
 	if r.canRollBackFrom(next) {
@@ -242,7 +242,12 @@ func (r *run) promote(next values) {
 
 	switch next.Observation {
 	case longestObservation:
-		r.failAfterPromotion()
+		// A rollback would keep the broken Pods of an unchanged in-place backend.
+		if a.role == backend && !next.Workloads[backend].InPlace {
+			r.breakBackend()
+		} else {
+			r.failAfterPromotion()
+		}
 	case shortObservation:
 		r.mustSucceed(r.plugin("wait", "--for=stable", "--timeout="+patience.String()))
 		if !r.tool.isHelm() {
@@ -277,6 +282,15 @@ func (r *run) failAfterPromotion() {
 	r.repeatRollback(func() {})
 	r.users.setFailing(false)
 	r.replaced = append(r.replaced, pipeline)
+}
+
+// breakBackend makes the frontends of both revisions unready. So the rollback that on-call requests cannot wait for its frontend.
+func (r *run) breakBackend() {
+	r.users.setFailing(true)
+	r.post("/break", r.servingPods(backend))
+	r.awaitAvailable(metav1.ConditionFalse)
+	r.repeatRollback(func() { r.mustSucceed(r.plugin("rollback", "--yes")) })
+	r.users.setFailing(false)
 }
 
 // repeatRollback expects a rollback that leaves the team's manifests as they are.

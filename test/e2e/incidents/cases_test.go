@@ -5,6 +5,7 @@ package incidents
 
 import (
 	"errors"
+	"fmt"
 	"net/http"
 	"strings"
 	"testing"
@@ -24,6 +25,12 @@ var cases = []subtest{
 	newCase("connection-leak", rollsBack(300, probeFailed), incident{setup: probedDatabase, traits: "leak"}),
 	newCase("broken-backend", rollsBack(240, routeFailed),
 		incident{setup: setup{replicas: 1, backend: true, spec: withRouteCheck}, traits: "broken-backend"}),
+	newCase("bad-backend-automatic", rollsBack(240, probeFailed), incident{setup: probedBackend, traits: "broken-backend"}),
+	newCase("bad-backend-crashes", rollsBack(240, probeFailed+"|Container backend .* exited"),
+		incident{setup: probedBackend, traits: "crashing-backend"}),
+	{"cases/bad-backend-requested", 2 * time.Minute, testRequestWithBadBackend},
+	{"cases/bad-backend-cold-target", 3 * time.Minute, testColdTargetWithBadBackend},
+	{"cases/bad-backend-is-not-the-cause", 2 * time.Minute, testTargetNeverRecovers},
 	newCase("liveness-restarts", rollsBack(45, livenessFailed),
 		incident{setup: setup{replicas: 1, pod: useOnlyLivenessProbe}, traits: "hang"}),
 	newCase("failed-probe", rollsBack(90, probeFailed), incident{setup: setup{replicas: 1}, traits: "unready"}),
@@ -117,6 +124,75 @@ func testRequestDuringLeak(t *testing.T) {
 	a.promote(t, "v2", "leak")
 	a.awaitPods(t, client.MatchingLabels{"app": a.Name}, 4, "unready", isUnready)
 	a.rollBackWithin(t, time.Minute)
+}
+
+// In probedBackend, the readiness probe of each frontend calls the active backend.
+var probedBackend = setup{replicas: 1, backend: true, traits: "probes-backend"}
+
+// testRequestWithBadBackend requests a rollback whose frontend becomes ready only after the switch.
+func testRequestWithBadBackend(t *testing.T) {
+	a := startApp(t, probedBackend)
+	a.promote(t, "v2", "broken-backend")
+	a.awaitPods(t, client.MatchingLabels{"app": a.Name}, 2, "unready", isUnready)
+	a.expectV1AfterRequest(t, 30*time.Second)
+}
+
+func testColdTargetWithBadBackend(t *testing.T) {
+	cold := probedBackend
+	cold.spec = "{observationSeconds: 1, scaleDownDelaySeconds: 1, keepPreviousPods: true}"
+	a := startApp(t, cold)
+	previous := a.activeLabels(t)
+	a.promote(t, "v2", "broken-backend")
+	a.awaitPods(t, a.activeLabels(t), 1, "unready", isUnready)
+	framework.Eventually(t, "the Pods of v1 have terminated", func() error {
+		if pods := a.Pods(t, previous); len(pods) > 0 {
+			return fmt.Errorf("%d are left", len(pods))
+		}
+		return nil
+	})
+	a.expectV1AfterRequest(t, time.Minute)
+}
+
+func (a *app) expectV1AfterRequest(t *testing.T, limit time.Duration) {
+	t.Helper()
+	start := time.Now()
+	a.RequestRollback(t, framework.OnCall)
+	a.users.awaitVersion(t, "v1")
+	var needed time.Duration
+	for _, r := range a.users.since(start) {
+		if !r.ok || r.version != "v1" {
+			needed = max(needed, r.sendTime.Sub(start))
+		}
+	}
+	t.Logf("outcome: users get v1 %.0f s after the request", needed.Seconds())
+	if needed > limit {
+		t.Errorf("the limit is %s", limit)
+	}
+}
+
+// testTargetNeverRecovers requests a rollback that would replace a working frontend with a broken one.
+func testTargetNeverRecovers(t *testing.T) {
+	warm := probedBackend
+	warm.spec = "keepPreviousPods: true"
+	a := startApp(t, warm)
+	previous := a.activeLabels(t)
+	previous["app"] = a.Name
+	a.promote(t, "v2", "")
+	a.users.awaitVersion(t, "v2")
+	a.Post(t, "/fail?for=1h", a.Pods(t, previous)...)
+	a.awaitPods(t, previous, 1, "unready", isUnready)
+
+	start := time.Now()
+	a.RequestRollback(t, framework.OnCall)
+	framework.Consistently(t, 30*time.Second, "users get v2", func() error {
+		for _, r := range a.users.since(start) {
+			if !r.ok || r.version != "v2" {
+				return fmt.Errorf("one got %+v", r)
+			}
+		}
+		return nil
+	})
+	expectCause(t, framework.Describe(a.Release(t)), "has no ready Pod of workload shop")
 }
 
 func testRequestWithUnreachablePod(t *testing.T) {

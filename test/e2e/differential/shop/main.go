@@ -9,7 +9,8 @@
 //	worker          reports its identity to $COLLECTOR each second
 //	cron, migrate   report it once
 //
-// POST /fail makes a server unready, and makes it respond with errors. POST /recover ends that. The version "crashing" cannot start.
+// POST /fail makes a server unready, and makes it respond with errors. POST /recover ends that. After POST /break, a backend stays
+// ready, but its responses make each frontend unready. The version "crashing" cannot start.
 package main
 
 import (
@@ -68,8 +69,9 @@ func report(identity string) error {
 }
 
 func newServer(identity string, callsBackend bool) http.Handler {
-	var isFailing atomic.Bool
+	var isFailing, isBroken atomic.Bool
 	mux := http.NewServeMux()
+	mux.HandleFunc("POST /break", func(http.ResponseWriter, *http.Request) { isBroken.Store(true) })
 	mux.HandleFunc("POST /fail", func(http.ResponseWriter, *http.Request) { isFailing.Store(true) })
 	mux.HandleFunc("POST /recover", func(http.ResponseWriter, *http.Request) { isFailing.Store(false) })
 	mux.HandleFunc("GET /", func(w http.ResponseWriter, r *http.Request) {
@@ -77,7 +79,12 @@ func newServer(identity string, callsBackend bool) http.Handler {
 			http.Error(w, identity+" is failing", http.StatusInternalServerError)
 			return
 		}
-		if !callsBackend || r.URL.Path == "/readyz" {
+		isProbe := r.URL.Path == "/readyz"
+		if (isBroken.Load() && !isProbe) || (callsBackend && isProbe && backendIsBroken()) {
+			http.Error(w, identity+" is broken", http.StatusServiceUnavailable)
+			return
+		}
+		if !callsBackend || isProbe {
 			fmt.Fprint(w, identity)
 			return
 		}
@@ -91,8 +98,21 @@ func newServer(identity string, callsBackend bool) http.Handler {
 	return mux
 }
 
+var backendURL = os.ExpandEnv("http://backend.$NAMESPACE.svc.cluster.local./")
+
+// backendIsBroken tolerates a missing response, because the Service is empty during an installation.
+func backendIsBroken() bool {
+	impatient := &http.Client{Timeout: time.Second, Transport: client.Transport}
+	response, err := impatient.Get(backendURL)
+	if err != nil {
+		return false
+	}
+	defer response.Body.Close()
+	return response.StatusCode == http.StatusServiceUnavailable
+}
+
 func callBackend() (string, error) {
-	response, err := client.Get(os.ExpandEnv("http://backend.$NAMESPACE.svc.cluster.local./"))
+	response, err := client.Get(backendURL)
 	if err != nil {
 		return "", err
 	}

@@ -77,6 +77,9 @@ func runSidecar() {
 
 func runBackend() {
 	http.HandleFunc("/", func(w http.ResponseWriter, _ *http.Request) {
+		if has("crashing-backend") {
+			log.Fatal("the backend cannot handle this request")
+		}
 		if has("broken-backend") {
 			w.WriteHeader(http.StatusServiceUnavailable)
 		}

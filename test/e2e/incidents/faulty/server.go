@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"log"
 	"net/http"
+	"net/url"
 	"os"
 	"os/signal"
 	"strings"
@@ -27,6 +28,7 @@ const poolSize = 5
 type shop struct {
 	userRequests, pooledConnections atomic.Int64
 	coldCache                       period
+	hasReachedBackend               atomic.Bool
 }
 
 func runServer() {
@@ -101,15 +103,28 @@ func (s *shop) serveReadiness(w http.ResponseWriter, r *http.Request) {
 	if has("deep-probe") {
 		err = query("ping", false)
 	}
+	if has("probes-backend") {
+		err = s.probeBackend()
+	}
 	if err != nil && has("patient-driver") {
 		time.Sleep(5 * time.Second)
 	}
-	isFlapping := has("flap") && outage.isActive()
+	isFlapping := (has("flap") || has("probes-backend")) && outage.isActive()
 	isBrokenByTraffic := has("unready") && s.userRequests.Load() > 0
 	isUnready := isFlapping || isBrokenByTraffic || has("never-ready")
 	if err != nil || isUnready {
 		w.WriteHeader(http.StatusServiceUnavailable)
 	}
+}
+
+// probeBackend tolerates a backend that has never responded, because its Service is empty until the first promotion.
+func (s *shop) probeBackend() error {
+	err := get(os.Getenv("BACKEND_SERVICE_HOST"))
+	if _, gotNoResponse := errors.AsType[*url.Error](err); gotNoResponse && !s.hasReachedBackend.Load() {
+		return nil
+	}
+	s.hasReachedBackend.Store(true)
+	return err
 }
 
 func (s *shop) servePage(w http.ResponseWriter, r *http.Request) {
