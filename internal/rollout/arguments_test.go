@@ -4,7 +4,6 @@
 package rollout_test
 
 import (
-	"cmp"
 	"go/ast"
 	"go/parser"
 	"go/token"
@@ -15,11 +14,20 @@ import (
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha2"
+	"github.com/countersign/countersign/internal/rollout/adoption"
 	"github.com/countersign/countersign/internal/rollout/candidate"
+	"github.com/countersign/countersign/internal/rollout/colors"
 	"github.com/countersign/countersign/internal/rollout/effect"
 	"github.com/countersign/countersign/internal/rollout/gate"
+	"github.com/countersign/countersign/internal/rollout/inplace"
+	"github.com/countersign/countersign/internal/rollout/observation"
+	"github.com/countersign/countersign/internal/rollout/promoted"
+	"github.com/countersign/countersign/internal/rollout/restart"
+	"github.com/countersign/countersign/internal/rollout/restore"
 	"github.com/countersign/countersign/internal/rollout/retention"
-	"github.com/countersign/countersign/internal/rollout/serving"
+	"github.com/countersign/countersign/internal/rollout/rollback"
+	"github.com/countersign/countersign/internal/rollout/routing"
+	"github.com/countersign/countersign/internal/rollout/standby"
 	"github.com/countersign/countersign/internal/rollout/status"
 	"github.com/countersign/countersign/internal/rollout/traffic"
 	"github.com/countersign/countersign/internal/rollout/verification"
@@ -47,50 +55,116 @@ func (w *model) keepsArguments(in world.World) {
 	}
 }
 
-func repeatRollout(results *fingerprints, in *world.World) {
-	services := keep(results, traffic.Resume(in))
-	active := keep(results, serving.Watch(in, services))
-	services = keep(results, traffic.ManageServices(services, active.Routes(), active.SwitchRequest))
-
-	cand := keep(results, candidate.Advance(in, nil, services, active))
-	cand = keep(results, candidate.StopIfUnapproved(cand, gate.IsClosedForPods(in, services, active, cand)))
-	active = keep(results, serving.CopyAdopted(active, cand.IdleColorUse()))
-	cand = keep(results, candidate.RunChecks(cand, active))
-
-	votes := keep(results, gate.CountVotes(in, services, active, cand))
+func repeatRollout(kept *fingerprints, in *world.World) {
+	faults := effect.NewOutput(in)
+	out := effect.NewOutput(in)
+	services := keep(kept, traffic.Resume(in))
+	revisions := keep(kept, routing.UpdateServices(in, &out, promoted.Load(in), services))
+	revisions = keep(kept, promoted.AfterSwitch(in, &out, revisions, services.CompletedSwitch))
+	revisions = keep(kept, promoted.AcceptChangesOfAdmission(in, revisions))
+	inPlace := keep(kept, inplace.Watch(in, revisions.Active, revisions.AutomaticTarget()))
+	successor := adoption.Promoted{Active: revisions.Active, InPlace: inPlace.Status, IsSwitching: services.IsSwitching()}
+	adoption.PauseSources(in, &out, successor)
+	adopted := keep(kept, adoption.Track(in, &out, successor))
+	revisions, rollingBack := rollback.OnRequest(in, &out, revisions, services)
+	keep(kept, revisions)
+	keep(kept, rollingBack)
+	services = keep(kept, traffic.RequestSwitch(services, rollingBack.Switch))
+	revisions, observed := observation.Step(in, &out, revisions, services, inPlace)
+	keep(kept, revisions)
+	keep(kept, observed)
+	revisions, rollingBack = rollback.OnFailure(in, &out, revisions, services, observed.Verdict, rollingBack)
+	keep(kept, revisions)
+	keep(kept, rollingBack)
+	services = keep(kept, traffic.RequestSwitch(services, rollingBack.Switch))
+	revisions = keep(kept, observation.Conclude(in, &out, revisions, services, inPlace))
+	revisions, repair := routing.RequestSwitch(in, &out, revisions, services)
+	keep(kept, revisions)
+	keep(kept, repair)
+	services = keep(kept, traffic.RequestSwitch(services, repair))
+	promoted.StoreActiveIfLost(in, &out, revisions)
+	revisions = keep(kept, rollback.StopFailedWorkloads(in, &out, revisions, services, rollingBack))
+	revisions = keep(kept, promoted.TrackShortage(in, &out, revisions, services))
+	backends := slices.Concat(rollingBack.StartedBackends, promoted.KeptBackends(in, &out, revisions, services.PatchingSwitch()))
+	inPlace = keep(kept, inplace.RemoveOthers(inPlace, backends, revisions.FormerBackends(in), services.Switch))
+	services = keep(kept, traffic.ManageServices(services, revisions.Active, adopted.Status))
+	cand := keep(kept, candidate.Advance(in, slices.Concat(faults.WaitsOf(effect.Blocker), out.WaitsOf(effect.Blocker)), services, revisions, adopted, inPlace))
+	cand = keep(kept, candidate.StopIfUnapproved(cand, gate.IsClosedForPods(in, services, revisions, cand)))
+	cand = keep(kept, candidate.CopyAdoptedPods(cand))
+	cand = keep(kept, candidate.RunChecks(cand))
+	votes := keep(kept, gate.CountVotes(in, services, revisions, cand))
 	permits := votes.Permits()
-	cand = keep(results, candidate.Proceed(cand, permits))
-	votes = keep(results, gate.PromoteIfOpen(votes, cand))
-
-	active = keep(results, serving.SyncDeployments(active, cand.IdleColorUse(), votes.SwitchRequest))
-	services = keep(results, traffic.RunSwitch(services, active.Routes(), cmp.Or(active.SwitchRequest, votes.SwitchRequest), votes.ValidUntil()))
-	services = keep(results, traffic.RequireReviewOfStart(services, cand.Status, cand.Output().Actions))
-
-	verified := keep(results, verification.Verify(in, services, active, cand, permits.IsClosed))
-	cleanup := keep(results, retention.Plan(in, services, active, cand, votes))
-	status.Report(in, effect.NewOutput(in), services, active, cand, votes, verified, cleanup)
+	cand = keep(kept, candidate.Proceed(cand, permits))
+	votes = keep(kept, gate.PromoteIfOpen(votes, cand))
+	services = keep(kept, traffic.RequestSwitch(services, votes.SwitchRequest))
+	revisions = keep(kept, candidate.UpdateRevisions(cand, votes.SwitchRequest))
+	results := status.Results{Faults: faults, Observation: observed, InPlace: inPlace, Candidate: cand, Gate: votes}
+	results = repeatSync(kept, in, &out, results, revisions, services, rollingBack)
+	services = keep(kept, traffic.RunSwitch(services, results.Promoted.Active, votes.ValidUntil()))
+	results.Traffic = keep(kept, traffic.RequireReviewOfStart(services, cand.Status, slices.Concat(cand.Output().Actions, cand.PermittedActions)))
+	results.Verification = keep(kept, verification.Verify(in, results.Traffic, results.Status(), permits.IsClosed))
+	results.Retention = keep(kept, retention.Plan(in, results.Status(), results.Traffic, results.Promoted, inPlace, cand, votes))
+	status.Report(in, results)
 }
 
-func repeatDeletion(results *fingerprints, in *world.World) {
-	services := keep(results, traffic.FinishForDeletion(in))
-	active := keep(results, serving.FollowSwitch(in, services))
-	cand := keep(results, candidate.FollowSwitch(in, services, active))
-	verified := keep(results, verification.Verify(in, services, active, cand, true))
-	cleanup := keep(results, retention.PlanDeletion(in, services, active, cand))
-	if cleanup.SwitchRequest != nil {
-		services = keep(results, traffic.RunSwitch(services, active.Routes(), cleanup.SwitchRequest, time.Time{}))
+func repeatSync(
+	kept *fingerprints, in *world.World, out *effect.Output,
+	results status.Results, revisions promoted.Revisions, services traffic.State, rollingBack rollback.Progress,
+) status.Results {
+	var claims []colors.Claim
+	var restarts []effect.Action
+	if !in.IsUninstalled() {
+		facts := standby.Facts{
+			Active:              results.Observation.Active,
+			Previous:            results.Observation.Previous,
+			RollbackIsRequested: rollingBack.IsRequested,
+			CandidateIsWaiting:  results.Candidate.MayChangeIdleColor(),
+		}
+		revisions = keep(kept, standby.RetireIfDue(in, out, revisions, services)).Clone()
+		results.Candidate.Adoption = keep(kept, standby.TerminateAdoptedPods(in, out, revisions, services, facts, results.Candidate.Adoption))
+		claims = slices.Concat(rollingBack.Claims, candidate.Claims(results.Candidate, services))
+		if revisions.Active != nil {
+			unmodified := revisions.Unmodified(in, results.InPlace)
+			revisions.Active = keep(kept, restart.Track(in, out, revisions.Active, services, unmodified)).DeepCopy()
+			revisions.Active.AutomaticRollback = keep(kept, rollback.Forecast(in, revisions))
+			claims = append(claims, standby.Claim(in, out, revisions, services, facts)...)
+			active := keep(kept, promoted.ClaimActive(in, out, revisions, services, unmodified, rollback.Stopped(in, revisions, services, rollingBack)))
+			claims = append(claims, active)
+			restarts = keep(kept, restart.Writes(revisions.Active, services, unmodified, active.Replicas))
+		}
 	}
-	status.Report(in, effect.NewOutput(in), services, active, cand, gate.FromStatus(in, services, active, cand), verified, cleanup)
+	writes := keep(kept, colors.Write(in, out, services, claims))
+	out.Actions = slices.Concat(writes.OfRollback, out.Actions, writes.Usual, restarts)
+	results.CandidateWrites = writes.OfCandidate
+	results.Promoted = revisions
+	results.OfPromoted = *out
+	return results
 }
 
-func repeatRestore(results *fingerprints, in *world.World) {
+func repeatDeletion(kept *fingerprints, in *world.World) {
+	out := effect.NewOutput(in)
+	services := keep(kept, traffic.FinishForDeletion(in))
+	revisions := keep(kept, promoted.AfterSwitch(in, &out, promoted.Load(in), services.CompletedSwitch))
+	cand := keep(kept, candidate.FollowSwitch(in, services, revisions))
+	results := status.Results{Traffic: services, Promoted: revisions, InPlace: inplace.FromStatus(in), Candidate: cand}
+	results.Gate = gate.FromStatus(in, services, revisions, cand)
+	results.Verification = keep(kept, verification.Verify(in, services, results.Status(), true))
+	results.Retention = keep(kept, retention.PlanDeletion(in, services, revisions, cand))
+	if request := results.Retention.SwitchRequest; request != nil {
+		results.Traffic = traffic.RunSwitch(traffic.RequestSwitch(services, request), revisions.Active, time.Time{})
+	}
+	status.Report(in, results)
+}
+
+func repeatRestore(kept *fingerprints, in *world.World) {
+	out := effect.NewOutput(in)
 	retention.Reclaim(in)
-	services := keep(results, traffic.FromStatus(in))
-	keep(results, serving.FromStatus(in, services))
-	active := keep(results, serving.Restore(in, services))
-	keep(results, candidate.FromStatus(in, services, active))
-	keep(results, verification.FromStatus(in))
-	traffic.RunSwitch(services, active.Routes(), active.SwitchRequest, time.Time{})
+	request, _ := restore.Plan(in, &out)
+	services := keep(kept, traffic.FromStatus(in))
+	revisions := keep(kept, promoted.Load(in))
+	keep(kept, candidate.FromStatus(in, services, revisions))
+	keep(kept, verification.FromStatus(in))
+	traffic.RunSwitch(traffic.RequestSwitch(services, request), revisions.Active, time.Time{})
 }
 
 func TestKeepsArgumentsRepeatsEachCallOfDecide(t *testing.T) {
@@ -111,7 +185,7 @@ func callsOfStages(t *testing.T, file string) (calls []string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	stages := []string{"traffic", "serving", "candidate", "gate", "verification", "retention", "status"}
+	stages := slices.Concat(stagesOfPromoted, []string{"traffic", "inplace", "adoption", "candidate", "gate", "verification", "retention", "status"})
 	for node := range ast.Preorder(tree) {
 		call, _ := node.(*ast.CallExpr)
 		if call == nil {
@@ -127,7 +201,7 @@ func callsOfStages(t *testing.T, file string) (calls []string) {
 }
 
 func TestFingerprintSeesAChangeBehindAPointer(t *testing.T) {
-	state := serving.State{Active: &v1alpha2.ActiveStatus{}}
+	state := promoted.Revisions{Active: &v1alpha2.ActiveStatus{}}
 	state.Active.PortHashes = map[string]string{"shop": "1"}
 	before := fingerprint(reflect.ValueOf(state))
 	state.Active.PortHashes["shop"] = "2"

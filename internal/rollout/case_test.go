@@ -528,7 +528,7 @@ func (w *model) asRead(m *color, name string) world.Instance {
 	for i := range m.replicas {
 		out.Pods = append(out.Pods, world.Pod{
 			ContentHash:  m.revision,
-			CreationTime: w.now.Add(time.Hour), // so no Pod had traffic before a switch; stage serving and the simulation test their replacement
+			CreationTime: w.now.Add(time.Hour), // so no Pod had traffic before a switch; package standby and the simulation test their replacement
 			Name:         fmt.Sprintf("%s-%d", out.Name, i), IP: fmt.Sprintf("10.0.0.%d", i), RevisionHash: m.revision, Ready: i < m.ready(), Images: m.images(),
 		})
 		out.Pods[i].Role = w.roles[out.Pods[i].Name]

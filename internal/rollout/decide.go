@@ -4,14 +4,23 @@
 package rollout
 
 import (
-	"cmp"
+	"slices"
 	"time"
 
+	"github.com/countersign/countersign/internal/rollout/adoption"
 	"github.com/countersign/countersign/internal/rollout/candidate"
+	"github.com/countersign/countersign/internal/rollout/colors"
 	"github.com/countersign/countersign/internal/rollout/effect"
 	"github.com/countersign/countersign/internal/rollout/gate"
+	"github.com/countersign/countersign/internal/rollout/inplace"
+	"github.com/countersign/countersign/internal/rollout/observation"
+	"github.com/countersign/countersign/internal/rollout/promoted"
+	"github.com/countersign/countersign/internal/rollout/restart"
+	"github.com/countersign/countersign/internal/rollout/restore"
 	"github.com/countersign/countersign/internal/rollout/retention"
-	"github.com/countersign/countersign/internal/rollout/serving"
+	"github.com/countersign/countersign/internal/rollout/rollback"
+	"github.com/countersign/countersign/internal/rollout/routing"
+	"github.com/countersign/countersign/internal/rollout/standby"
 	"github.com/countersign/countersign/internal/rollout/status"
 	"github.com/countersign/countersign/internal/rollout/traffic"
 	"github.com/countersign/countersign/internal/rollout/verification"
@@ -34,55 +43,117 @@ func Decide(w world.World) effect.Decision {
 	return withoutUnprotectedPods(in, decideForRollout(in))
 }
 
-// decideForRollout is the usual decision. Each call returns the new state of one stage, and changes none of its arguments.
+// decideForRollout is the usual decision. Each call returns a new state, and changes none of its arguments except out.
 func decideForRollout(in *world.World) effect.Decision {
 	faults := findFaults(in)
+	out := effect.NewOutput(in) // of the stages for the promoted revisions
 
-	// 1. Look after the revision that serves. It may need a rollback, which must not wait for anything below. ManageServices
-	// gets that request before step 2, so that the candidate sees it and leaves the idle color alone.
+	// 1. Resume the switch, and load the revisions. The deleted Services are first, so that a completed rollback does not take them over.
 	services := traffic.Resume(in)
-	active := serving.Watch(in, services)
-	services = traffic.ManageServices(services, active.Routes(), active.SwitchRequest)
+	revisions := routing.UpdateServices(in, &out, promoted.Load(in), services)
+	revisions = promoted.AfterSwitch(in, &out, revisions, services.CompletedSwitch)
+	revisions = promoted.AcceptChangesOfAdmission(in, revisions)
+	inPlace := inplace.Watch(in, revisions.Active, revisions.AutomaticTarget())
+	successor := adoption.Promoted{Active: revisions.Active, InPlace: inPlace.Status, IsSwitching: services.IsSwitching()}
+	adoption.PauseSources(in, &out, successor)
+	adopted := adoption.Track(in, &out, successor)
 
-	// 2. Deploy and test the candidate. Before the first promotion, the other color gets a copy of the adopted Pods. That copy
-	// needs the same approval as the candidate, so the candidate learns first whether the gate is closed.
-	cand := candidate.Advance(in, faults.WaitsOf(effect.Blocker), services, active)
-	cand = candidate.StopIfUnapproved(cand, gate.IsClosedForPods(in, services, active, cand))
-	active = serving.CopyAdopted(active, cand.IdleColorUse())
-	cand = candidate.RunChecks(cand, active)
+	// 2. Observe, and decide the rollback. The first request for a switch wins, so a rollback waits for nothing below.
+	revisions, rollingBack := rollback.OnRequest(in, &out, revisions, services)
+	services = traffic.RequestSwitch(services, rollingBack.Switch)
+	revisions, observed := observation.Step(in, &out, revisions, services, inPlace)
+	revisions, rollingBack = rollback.OnFailure(in, &out, revisions, services, observed.Verdict, rollingBack)
+	services = traffic.RequestSwitch(services, rollingBack.Switch)
+	revisions = observation.Conclude(in, &out, revisions, services, inPlace)
 
-	// 3. Count the votes, and do what they allow: run a pre-promotion Job, start or scale up the Pods, or request the promotion.
-	votes := gate.CountVotes(in, services, active, cand)
+	// 3. Maintain the active revision. The shortage follows the stop, because it must not take Pods that a rollback needs.
+	revisions, repair := routing.RequestSwitch(in, &out, revisions, services)
+	services = traffic.RequestSwitch(services, repair)
+	promoted.StoreActiveIfLost(in, &out, revisions)
+	revisions = rollback.StopFailedWorkloads(in, &out, revisions, services, rollingBack)
+	revisions = promoted.TrackShortage(in, &out, revisions, services)
+	backends := slices.Concat(rollingBack.StartedBackends, promoted.KeptBackends(in, &out, revisions, services.PatchingSwitch()))
+	inPlace = inplace.RemoveOthers(inPlace, backends, revisions.FormerBackends(in), services.Switch)
+	services = traffic.ManageServices(services, revisions.Active, adopted.Status)
+
+	// 4. Deploy and test the candidate. The copy of the adopted Pods needs the same approval, so the gate is consulted first.
+	blockers := slices.Concat(faults.WaitsOf(effect.Blocker), out.WaitsOf(effect.Blocker))
+	cand := candidate.Advance(in, blockers, services, revisions, adopted, inPlace)
+	cand = candidate.StopIfUnapproved(cand, gate.IsClosedForPods(in, services, revisions, cand))
+	cand = candidate.CopyAdoptedPods(cand)
+	cand = candidate.RunChecks(cand)
+
+	// 5. Count the votes, and do what they allow: run a pre-promotion Job, start or scale up the Pods, or request the promotion.
+	votes := gate.CountVotes(in, services, revisions, cand)
 	permits := votes.Permits()
 	cand = candidate.Proceed(cand, permits)
 	votes = gate.PromoteIfOpen(votes, cand)
+	services = traffic.RequestSwitch(services, votes.SwitchRequest)
+	revisions = candidate.UpdateRevisions(cand, votes.SwitchRequest)
 
-	// 4. Scale the colors, and start at most one switch. A rollback wins over a promotion.
-	active = serving.SyncDeployments(active, cand.IdleColorUse(), votes.SwitchRequest)
-	services = traffic.RunSwitch(services, active.Routes(), cmp.Or(active.SwitchRequest, votes.SwitchRequest), votes.ValidUntil())
-	services = traffic.RequireReviewOfStart(services, cand.Status, cand.Output().Actions)
+	// 6. Assign and sync the colors, and start at most one switch.
+	results := status.Results{Faults: faults, Promoted: revisions, Observation: observed, InPlace: inPlace, Candidate: cand, Gate: votes}
+	results = syncColors(in, &out, results, services, rollingBack)
+	services = traffic.RunSwitch(services, results.Promoted.Active, votes.ValidUntil())
+	results.Traffic = traffic.RequireReviewOfStart(services, cand.Status, slices.Concat(cand.Output().Actions, cand.PermittedActions))
 
-	// 5. Verify the Pods, clean up, and report.
-	verified := verification.Verify(in, services, active, cand, permits.IsClosed)
-	cleanup := retention.Plan(in, services, active, cand, votes)
-	return status.Report(in, faults, services, active, cand, votes, verified, cleanup)
+	// 7. Verify the Pods, clean up, and report.
+	results.Verification = verification.Verify(in, results.Traffic, results.Status(), permits.IsClosed)
+	results.Retention = retention.Plan(in, results.Status(), results.Traffic, results.Promoted, inPlace, cand, votes)
+	return status.Report(in, results)
+}
+
+// syncColors collects the claims on both colors, and adds the writes that fulfill them. It completes the promoted revisions in results.
+func syncColors(
+	in *world.World, out *effect.Output, results status.Results, services traffic.State, rollingBack rollback.Progress,
+) status.Results {
+	revisions := results.Promoted
+	var claims []colors.Claim
+	var restarts []effect.Action
+	if !in.IsUninstalled() {
+		facts := standby.Facts{
+			Active:              results.Observation.Active,
+			Previous:            results.Observation.Previous,
+			RollbackIsRequested: rollingBack.IsRequested,
+			CandidateIsWaiting:  results.Candidate.MayChangeIdleColor(),
+		}
+		revisions = standby.RetireIfDue(in, out, revisions, services).Clone()
+		results.Candidate.Adoption = standby.TerminateAdoptedPods(in, out, revisions, services, facts, results.Candidate.Adoption)
+		claims = slices.Concat(rollingBack.Claims, candidate.Claims(results.Candidate, services))
+		if revisions.Active != nil {
+			unmodified := revisions.Unmodified(in, results.InPlace)
+			revisions.Active = restart.Track(in, out, revisions.Active, services, unmodified)
+			revisions.Active.AutomaticRollback = rollback.Forecast(in, revisions)
+			claims = append(claims, standby.Claim(in, out, revisions, services, facts)...)
+			active := promoted.ClaimActive(in, out, revisions, services, unmodified, rollback.Stopped(in, revisions, services, rollingBack))
+			claims = append(claims, active)
+			restarts = restart.Writes(revisions.Active, services, unmodified, active.Replicas)
+		}
+	}
+
+	writes := colors.Write(in, out, services, claims)
+	out.Actions = slices.Concat(writes.OfRollback, out.Actions, writes.Usual, restarts)
+	results.CandidateWrites = writes.OfCandidate
+	results.Promoted = revisions
+	results.OfPromoted = *out
+	return results
 }
 
 // decideForDeletion decides for a deleted Release. No revision advances, but a promotion that has moved the traffic is recorded.
 func decideForDeletion(in *world.World) effect.Decision {
+	out := effect.NewOutput(in)
 	services := traffic.FinishForDeletion(in)
-	active := serving.FollowSwitch(in, services)
-	cand := candidate.FollowSwitch(in, services, active)
+	revisions := promoted.AfterSwitch(in, &out, promoted.Load(in), services.CompletedSwitch)
+	cand := candidate.FollowSwitch(in, services, revisions)
+	results := storedResults(in, out, services, revisions, cand)
 
 	const gateIsClosed = true
-	verified := verification.Verify(in, services, active, cand, gateIsClosed)
-	cleanup := retention.PlanDeletion(in, services, active, cand)
-	if cleanup.SwitchRequest != nil {
-		services = traffic.RunSwitch(services, active.Routes(), cleanup.SwitchRequest, time.Time{})
+	results.Verification = verification.Verify(in, services, results.Status(), gateIsClosed)
+	results.Retention = retention.PlanDeletion(in, services, revisions, cand)
+	if request := results.Retention.SwitchRequest; request != nil {
+		results.Traffic = traffic.RunSwitch(traffic.RequestSwitch(services, request), revisions.Active, time.Time{})
 	}
-
-	votes := gate.FromStatus(in, services, active, cand)
-	return status.Report(in, effect.NewOutput(in), services, active, cand, votes, verified, cleanup)
+	return status.Report(in, results)
 }
 
 // decideForRestore decides for a Release from a backup, or one that returns after its deletion. It changes no Pod and no Service
@@ -95,19 +166,36 @@ func decideForRestore(in *world.World) effect.Decision {
 		return onlyWrite(actions)
 	}
 
-	services := traffic.FromStatus(in)
-	active := serving.Restore(in, services)
-	isStoringRevision := active.SwitchRequest == nil && active.Output().FirstWait(effect.Blocker) == nil
+	out := effect.NewOutput(in)
+	request, unconfirmed := restore.Plan(in, &out)
+	isStoringRevision := request == nil && out.FirstWait(effect.Blocker) == nil
 	if isStoringRevision { // tools would take any report of this short step for a failure
-		return onlyWrite(active.Output().LaterActions)
+		return onlyWrite(out.LaterActions)
 	}
+	services := traffic.FromStatus(in)
+	revisions := promoted.Load(in)
+	revisions.Unconfirmed = unconfirmed
 
 	// The operator may have seen the Release before its other objects, and have taken its spec for a candidate.
-	cand := candidate.FromStatus(in, services, active)
+	cand := candidate.FromStatus(in, services, revisions)
 	cand.Status = nil
 	cand.Checks = nil
 
-	services = traffic.RunSwitch(services, active.Routes(), active.SwitchRequest, time.Time{})
-	votes := gate.FromStatus(in, services, active, cand)
-	return status.Report(in, effect.NewOutput(in), services, active, cand, votes, verification.FromStatus(in), retention.State{})
+	services = traffic.RunSwitch(traffic.RequestSwitch(services, request), revisions.Active, time.Time{})
+	return status.Report(in, storedResults(in, out, services, revisions, cand))
+}
+
+// storedResults takes the results of the stages that do not run from the stored status.
+func storedResults(
+	in *world.World, out effect.Output, services traffic.State, revisions promoted.Revisions, cand candidate.State,
+) status.Results {
+	return status.Results{
+		OfPromoted:   out,
+		Traffic:      services,
+		Promoted:     revisions,
+		InPlace:      inplace.FromStatus(in),
+		Candidate:    cand,
+		Gate:         gate.FromStatus(in, services, revisions, cand),
+		Verification: verification.FromStatus(in),
+	}
 }

@@ -5,15 +5,14 @@
 // cluster, and returns an effect.Decision: the new status, and the writes that follow from it. It reads and
 // writes nothing itself, so tests and the simulation need no cluster.
 //
-// Decide calls seven stages: traffic, serving, candidate, gate, verification, retention and status. Each stage is a package, and
-// imports only the stages before it. Each field of the status belongs to one stage, which sets it in its method
-// FillStatus.
+// Decide calls the stages, each of which is a package. Each field of the status belongs to one stage, which sets it in its method
+// FillStatus. Two packages answer the most common questions: colors says what runs in blue and in green, and rollback says when the
+// traffic returns to the previous revision.
 //
-// The state of each stage has the fields in and out. So a reader can tell what a line does:
+// In all stages, in is the World and out collects the effects. So a reader can tell what a line does:
 //
-//	c.in.Replicas()      // queries the World
-//	c.DesiredReplicas()  // queries the stage
-//	c.out.Scale(...)     // adds a write to the decision
+//	in.Replicas()  // queries the World
+//	out.Do(...)    // adds a write to the decision
 //
 // This is the lifecycle of a revision:
 //

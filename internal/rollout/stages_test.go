@@ -8,11 +8,14 @@ import (
 	"strings"
 	"testing"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
 	"github.com/countersign/countersign/api/v1alpha2"
 	"github.com/countersign/countersign/internal/rollout/candidate"
 	"github.com/countersign/countersign/internal/rollout/gate"
+	"github.com/countersign/countersign/internal/rollout/inplace"
+	"github.com/countersign/countersign/internal/rollout/promoted"
 	"github.com/countersign/countersign/internal/rollout/retention"
-	"github.com/countersign/countersign/internal/rollout/serving"
 	"github.com/countersign/countersign/internal/rollout/traffic"
 	"github.com/countersign/countersign/internal/rollout/verification"
 	"github.com/countersign/countersign/internal/rollout/world"
@@ -37,21 +40,21 @@ func TestEachFieldHasOneOwner(t *testing.T) {
 		}
 	}
 	in := &world.World{
-		Release: v1alpha2.Release{Status: full},
+		Release: v1alpha2.Release{Status: full, ObjectMeta: metav1.ObjectMeta{DeletionTimestamp: &metav1.Time{}}},
 		Newest:  world.Newest{Apply: world.Apply{UsedHooks: "x"}},
 	}
 	flow := traffic.FromStatus(in)
-	active := serving.FromStatus(in, flow)
+	active := promoted.Load(in)
 	cand := candidate.FromStatus(in, flow, active)
 	ruling, rest := gate.FromStatus(in, flow, active, cand), retention.PlanDeletion(in, flow, active, cand)
-	verified := verification.FromStatus(in)
+	verified, inPlace := verification.FromStatus(in), inplace.FromStatus(in)
 	owners := map[string][]string{"Unrecorded": {"evidence"}, "ServiceUIDs": {"evidence"}}
 	for _, name := range strings.Fields("Writes UID OperatorVersion ObservedGeneration WorkloadObservedGeneration URL Checks Replicas Selector Phase ActiveVersion CandidateVersion Internal MissingApprovals Blockers WaitingFor WaitingReason Warnings Conditions Review ToRollBack") {
 		owners[name] = []string{"status"}
 	}
 	for stage, fill := range map[string]func(*v1alpha2.ReleaseStatus){
-		"traffic": flow.FillStatus, "serving": active.FillStatus, "candidate": cand.FillStatus, "gate": ruling.FillStatus, "retention": rest.FillStatus,
-		"verification": verified.FillStatus,
+		"traffic": flow.FillStatus, "promoted": active.FillStatus, "candidate": cand.FillStatus, "gate": ruling.FillStatus, "retention": rest.FillStatus,
+		"verification": verified.FillStatus, "adoption": cand.Adoption.FillStatus, "inplace": inPlace.FillStatus,
 	} {
 		var st v1alpha2.ReleaseStatus
 		fill(&st)

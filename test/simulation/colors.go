@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	appsv1 "k8s.io/api/apps/v1"
+	"k8s.io/apimachinery/pkg/api/equality"
 
 	"github.com/countersign/countersign/api/v1alpha2"
 )
@@ -85,4 +86,22 @@ func inOrder[K cmp.Ordered, V any](m map[K]V) iter.Seq2[K, V] {
 			}
 		}
 	}
+}
+
+// writtenOnce checks that each color has one owner: a reconciliation scales, deletes or rewrites a blue/green Deployment at most once.
+func (o *oracle) writtenOnce(r record) {
+	if !isOperator(r.actor) || colorOf(r.key.Name) == "" {
+		return
+	}
+	before, existed := r.before.(*appsv1.Deployment)
+	after, exists := r.after.(*appsv1.Deployment)
+	isKept := existed && exists && before.DeletionTimestamp.Equal(after.DeletionTimestamp)
+	if isKept && equality.Semantic.DeepEqual(before.Spec, after.Spec) {
+		return
+	}
+	run := o.sim.operatorNamed(r.actor).run
+	if slices.Contains(run.wroteDeployments, r.key.Name) {
+		o.sim.violate("I2", "%s writes Deployment %s twice in one decision", r.actor, r.key.Name)
+	}
+	run.wroteDeployments = append(run.wroteDeployments, r.key.Name)
 }

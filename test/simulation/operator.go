@@ -84,6 +84,8 @@ type run struct {
 	at time.Time
 	// tested is true if the gate passed a self-test.
 	tested bool
+	// wroteDeployments are the blue/green Deployments that the run has scaled, deleted or given a template.
+	wroteDeployments []string
 
 	finished bool
 	result   reconcile.Result

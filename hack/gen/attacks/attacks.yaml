@@ -609,7 +609,7 @@ rules:
     attacker: author
     attack: scales one workload to zero during the observation, so that its required check never runs
     outcome: the observation pauses until that workload has Pods
-    defense: internal/rollout/serving
+    defense: internal/rollout/observation
   - id: sec/995
     attacker: author
     attack: fills checks with characters that JSON escapes, so that the status has no room for a rollback
@@ -1001,7 +1001,7 @@ rules:
     attacker: author
     attack: removes a Service that has joined the active revision from the spec, deletes it, and creates it for another Pod
     outcome: a Service is protected from the moment that the operator routes it, until a promotion removes it
-    defense: internal/rollout/serving; policy only-releases-route-traffic
+    defense: internal/rollout/routing; policy only-releases-route-traffic
   - id: sec/829
     attacker: pipeline that may delete the Release
     attack: deletes the Release and creates it again, to erase the pending review of a break-glass
@@ -1016,7 +1016,7 @@ rules:
     attacker: pipeline that may delete the Release
     attack: replaces a Service while its Release is deleted, so that the next approval covers other ports unseen
     outcome: the Release returns to the approved ports, the diff shows the others, and the pipeline is their author
-    defense: internal/rollout/serving; internal/rollout/world
+    defense: internal/rollout/restore; internal/rollout/world
   - id: sec/984
     attacker: pipeline
     attack: deletes a Release that has only in-place workloads, and points its Service at another Pod
@@ -1077,7 +1077,7 @@ rules:
     attacker: author
     attack: takes the name of a Service that a promotion has removed, and then rolls back
     outcome: the operator takes the Service back, and routes it to the restored revision
-    defense: internal/rollout/serving; internal/rollout/traffic
+    defense: internal/rollout/routing; internal/rollout/traffic
     residual: a Service of another Release stays with that Release, and the status has a warning
 
 - rule: Only cluster administrators and trusted automation can restore a backup.
@@ -1092,7 +1092,7 @@ rules:
     attacker: namespace administrator, or an author through a GitOps controller with cluster-admin
     attack: plants objects that look like a backup, and confirms the restore or commits the confirmation
     outcome: the webhook signs only the confirmation of an administrator or a trusted program, for one digest, and never one from a manifest
-    defense: webhook; policy votes-are-personal; internal/rollout/serving
+    defense: webhook; policy votes-are-personal; internal/rollout/restore
     residual: an administrator who confirms objects that a tenant wrote before Countersign was installed
 - rule: An unapproved change to a Release cannot prevent a rollback.
   attacks:

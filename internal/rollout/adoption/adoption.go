@@ -1,11 +1,11 @@
 // Copyright The Countersign Authors.
 // SPDX-License-Identifier: Apache-2.0
 
-// Package adoption takes over the Deployments and CronJobs that a Release references, its sources. Stage serving calls it:
+// Package adoption takes over the Deployments and CronJobs that a Release references, its sources:
 //
 //	PauseSources   keeps the sources from starting Pods
 //	Track          records the adopted Pods, which a source ran before the Release existed, and stores their revision
-//	SyncCopy       runs a copy of those Pods as the rollback target of the first promotion
+//	ClaimCopy      runs a copy of those Pods as the rollback target of the first promotion
 //	TerminatePods  deletes them once the active revision has taken over
 //
 // A source Deployment ends up paused and without ReplicaSets. The operator does not scale it to zero, because that would disable the
@@ -67,6 +67,12 @@ func FromStatus(in *world.World, active *v1alpha2.ActiveStatus) State {
 		s.firstRollbackTarget = in.StoredRevision(status.AdoptedDigest)
 	}
 	return s
+}
+
+// FillStatus sets the fields of the status that this package owns.
+func (s *State) FillStatus(status *v1alpha2.ReleaseStatus) {
+	status.Adopted = s.Status
+	status.AdoptedDigest = s.InitialDigest
 }
 
 // Track records the adopted Pods, and keeps their revision stored until the first promotion.

@@ -9,6 +9,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha2"
 	"github.com/countersign/countersign/internal/revision/imageref"
+	"github.com/countersign/countersign/internal/rollout/colors"
 	"github.com/countersign/countersign/internal/rollout/effect"
 	"github.com/countersign/countersign/internal/rollout/world"
 )
@@ -28,63 +29,65 @@ func (s *State) workloadsOfCopy() []v1alpha2.Workload {
 	return s.firstRollbackTarget.Workloads
 }
 
-// SyncCopy runs a copy of the adopted Pods in the color that the candidate does not use. The first promotion is rolled back
+// Allowance is how far the candidate has got. People have not approved the template and the configuration of the copy yet, so the copy
+// gets no further.
+type Allowance int
+
+const (
+	// Unchanged is for a candidate that is halted, blocked or waiting for its color.
+	Unchanged Allowance = iota
+	// WithoutPods is for a candidate that waits for an approval to start, or to get its full size.
+	WithoutPods
+	// FullSize is for any other candidate.
+	FullSize
+)
+
+// ClaimCopy runs a copy of the adopted Pods in the color that the first candidate does not use. The first promotion is rolled back
 // to this copy, and not to the adopted Deployment. Any user can start a Pod with the labels that the Services selected
-// before, but only the operator writes the labels of a color. It is only for the time before the first promotion.
-func SyncCopy(s State, out *effect.Output, idleUse effect.IdleColorUse) State {
-	color := idleUse.Candidate.Other()
-	if s.Status == nil {
-		return s
-	}
-	environment := s.in.InColors(color)
-	copyHasPods := environment.Any(func(d *world.Instance) bool { return d.IsManaged() && d.Replicas > 0 })
-	copyIsUseless := s.Status.RevisionHash == "" || s.in.IsScaledToZero()
+// before, but only the operator writes the labels of a color. The claim has no Replicas if the color stays as it is.
+func ClaimCopy(s State, out *effect.Output, color v1alpha2.Color, allowance Allowance, isUnapproved bool) (State, colors.Claim) {
+	claim := colors.Claim{Role: colors.AdoptedCopy, Color: color, Because: "the copy of the adopted Pods needs a different replica count"}
+	occupants := s.in.InColors(color)
+	hasPods := occupants.Any(func(d *world.Instance) bool { return d.IsManaged() && d.Replicas > 0 })
 	switch {
-	case idleUse.Unapproved && copyHasPods:
-		out.ScaleTo(environment, world.Uniform(0), "the copy of the adopted Pods may run only while the gate is open")
-	case !idleUse.MayChange || s.in.AwaitsAdoption():
+	case isUnapproved && hasPods:
+		claim.Replicas = colors.Sizes(occupants, world.Uniform(0))
+	case allowance == Unchanged || s.in.AwaitsAdoption():
 		// Wait.
 	case s.needsCopy():
-		s.Status = s.Status.DeepCopy()
-		s.deployCopy(out, color, idleUse.WaitsForApprovalToStart || idleUse.IsPreview)
-	case copyIsUseless:
-		out.ScaleTo(environment, world.Uniform(0), "no rollback needs the copy of the adopted Pods")
+		return deployCopy(s, out, claim, allowance)
+	case s.Status.RevisionHash == "" || s.in.IsScaledToZero(): // No rollback needs the copy.
+		claim.Replicas = colors.Sizes(occupants, world.Uniform(0))
 	}
-	return s
+	return s, claim
 }
 
-// deployCopy creates, updates or scales the copy of the adopted Deployment. People have not approved its template and its
-// configuration yet. So the copy has no Pods while the candidate waits for an approval to start. A team that sets
-// previewReplicas has little spare capacity, so the copy also waits until the candidate gets its full size.
-func (s *State) deployCopy(out *effect.Output, color v1alpha2.Color, waitsForApproval bool) {
-	adopted := s.Status
-	target := s.firstRollbackTarget
-	environment := s.in.EnvironmentFor(s.workloadsOfCopy(), color)
-	if deployment := environment.Foreign(); deployment != nil {
+func deployCopy(s State, out *effect.Output, claim colors.Claim, allowance Allowance) (State, colors.Claim) {
+	environment := s.in.EnvironmentFor(s.workloadsOfCopy(), claim.Color)
+	obstacle := colors.Prepare(s.in, out, environment, s.firstRollbackTarget.Config)
+	if obstacle == colors.Foreign {
 		out.Block(v1alpha2.ReasonAdoptedUnusable,
 			"Deployment %s blocks the copy of the adopted Deployment %s, because it does not belong to this Release",
-			deployment.Name, deployment.Slot.Workload).
+			environment.Foreign().Name, environment.Foreign().Slot.Workload).
 			Advise("Delete it, or rename the workload")
-		return
 	}
-	if environment.Any((*world.Instance).IsTerminating) || s.DeploymentWithoutImages() != "" || !s.in.CopiesAreUsable(target.Config) {
-		return
+	if obstacle != colors.None || s.DeploymentWithoutImages() != "" {
+		return s, claim
 	}
 
-	size := s.in.Replicas
-	if waitsForApproval {
-		size = world.Uniform(0)
+	claim.Replicas = colors.Sizes(environment, s.in.Replicas)
+	if allowance == WithoutPods {
+		claim.Replicas = colors.Sizes(environment, world.Uniform(0))
 	}
-	wasChanged := adopted.CopyTemplateHash != "" && adopted.CopyTemplateHash != environment.TemplateHash()
-	if !environment.Runs(adopted.RevisionHash) || wasChanged {
-		adopted.CopyTemplateHash = ""
-		for _, deployment := range environment {
-			out.Do(effect.NewApplyDeployment(s.in, &target.Revision, adopted.RevisionHash, deployment, size))
-		}
-		return
+	wasChanged := s.Status.CopyTemplateHash != "" && s.Status.CopyTemplateHash != environment.TemplateHash()
+	s.Status = s.Status.DeepCopy()
+	s.Status.CopyTemplateHash = environment.TemplateHash()
+	if !environment.Runs(s.Status.RevisionHash) || wasChanged {
+		s.Status.CopyTemplateHash = ""
+		claim.Outdated = environment
+		claim.Content = colors.Content{Revision: &s.firstRollbackTarget.Revision, Label: s.Status.RevisionHash}
 	}
-	adopted.CopyTemplateHash = environment.TemplateHash()
-	out.ScaleTo(environment, size, "the copy of the adopted Pods needs a different replica count")
+	return s, claim
 }
 
 // DeploymentWithoutImages names a source whose adopted Pods have yet to show which images their tags stand for, or is empty. Approvals

@@ -53,9 +53,7 @@ func releaseFormerSource(in *world.World, out *effect.Output, promoted Promoted,
 		out.DoLater(effect.NewOrphanSource(former, former.MayResume(promoted.Active)))
 	case promoted.IsSwitching || world.HasPromoted(promoted.Active, former.Name):
 		// Wait for the promotion.
-	case !in.HasPassed(settlesAt):
-		out.WakeBy(settlesAt)
-	default:
+	case out.IsDue(settlesAt):
 		out.DoLater(effect.NewOrphanSource(former, true))
 	}
 }

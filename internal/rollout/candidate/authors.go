@@ -26,7 +26,7 @@ func (c *State) writes() authors.Writes {
 		Unlisted: slices.Concat(c.unlistedServices, c.servicesOfEarlierDeletions()),
 		People:   c.in.People,
 		Git: authors.Git{
-			Attested:   c.in.FromGit(c.serving.Active, c.in.Policies...),
+			Attested:   c.in.FromGit(c.promoted.Active, c.in.Policies...),
 			IsRequired: c.in.RequiresManifests(),
 			IsLoading:  c.in.Attestations.Unread > 0 && approval.ManifestsAttested(c.Status.Provenance),
 		},
@@ -45,9 +45,9 @@ func (c *State) writtenSpec() authors.Spec {
 }
 
 func (c *State) writtenObjects() authors.Objects {
-	active := c.serving.Active
+	active := c.promoted.Active
 	sources := c.in.SourceVersions()
-	adopted := cmp.Or(c.serving.Adoption.FirstRollbackTarget(), &revision.Revision{})
+	adopted := cmp.Or(c.Adoption.FirstRollbackTarget(), &revision.Revision{})
 	target := cmp.Or(c.in.StoredRevision(c.in.Release.Status.RollbackTarget()), &revision.Stored{})
 	isNoHook := func(ref v1alpha2.ConfigRef) bool { return !c.in.IsHook(ref) }
 	return authors.Objects{
@@ -76,7 +76,7 @@ func (c *State) writtenObjects() authors.Objects {
 // changedSources returns the sources and hook Jobs whose content the active revision does not run. An adopted revision lists the first
 // candidate's hooks, so that a second apply of it has the same hash. It has never run them, so they keep their authors.
 func (c *State) changedSources() []authors.ChangedObject {
-	active := c.serving.Active
+	active := c.promoted.Active
 	if stored := c.in.StoredRevision(cmp.Or(active, &v1alpha2.ActiveStatus{}).Digest); stored != nil && stored.Number == 0 {
 		active = new(*active)
 		active.Sources = slices.DeleteFunc(slices.Clone(active.Sources), func(source v1alpha2.Source) bool {
@@ -89,12 +89,12 @@ func (c *State) changedSources() []authors.ChangedObject {
 
 // deletedSources returns the sources of optional workloads that the active revision has, and that no longer exist.
 func (c *State) deletedSources() (deleted []authors.ChangedObject) {
-	active := cmp.Or(c.serving.Active, &v1alpha2.ActiveStatus{})
+	active := cmp.Or(c.promoted.Active, &v1alpha2.ActiveStatus{})
 	for _, absent := range c.in.Spec.Absent {
-		promoted := world.Find(active.Sources, func(s *v1alpha2.Source) bool { return s.ConfigRef == absent.SourceRef() })
-		if promoted != nil {
-			source := v1alpha2.Source{ConfigRef: promoted.ConfigRef}
-			deleted = append(deleted, authors.ChangedObject{Source: source, ActiveHash: promoted.Hash, Absent: true})
+		running := world.Find(active.Sources, func(s *v1alpha2.Source) bool { return s.ConfigRef == absent.SourceRef() })
+		if running != nil {
+			source := v1alpha2.Source{ConfigRef: running.ConfigRef}
+			deleted = append(deleted, authors.ChangedObject{Source: source, ActiveHash: running.Hash, Absent: true})
 		}
 	}
 	return deleted
@@ -140,7 +140,7 @@ func sourceKey(ref v1alpha2.ConfigRef) string { return string(ref.Kind) + "/" + 
 // servicesRemovedFromRelease returns the protected Services that an edit of the Release has removed. The Services of an absent
 // workload are still listed, and their author is the user who deleted that workload.
 func (c *State) servicesRemovedFromRelease() []string {
-	return slices.DeleteFunc(c.in.UnlistedServices(c.serving.Active), func(name string) bool {
+	return slices.DeleteFunc(c.in.UnlistedServices(c.promoted.Active), func(name string) bool {
 		return v1alpha2.HasService(c.in.Release.Spec.Services, name)
 	})
 }
@@ -148,7 +148,7 @@ func (c *State) servicesRemovedFromRelease() []string {
 // servicesOfEarlierDeletions returns the protected Services of absent workloads that the active revision lacks too. If a deletion
 // restores the previous revision, it is a rollback, and has no candidate. The next candidate then ends the protection.
 func (c *State) servicesOfEarlierDeletions() (services []v1alpha2.UnlistedService) {
-	active := c.serving.Active
+	active := c.promoted.Active
 	for _, name := range c.in.UnlistedServices(active) {
 		isItsWorkload := func(deleted authors.ChangedObject) bool {
 			return deleted.Kind == v1alpha2.Deployment && deleted.Name == active.SlotBehind(name).Workload
@@ -190,15 +190,15 @@ func (c *State) lostRoutes() (services []string) {
 // Baseline is what the changes of a revision are relative to.
 func (c *State) Baseline() authors.Baseline {
 	base := authors.Baseline{Settings: c.in.Settings}
-	if c.serving.Active != nil {
-		base.Active = c.in.ContentOf(&c.serving.Active.RevisionStatus)
+	if c.promoted.Active != nil {
+		base.Active = c.in.ContentOf(&c.promoted.Active.RevisionStatus)
 	}
 	return base
 }
 
 // addAuthorsOfSpec updates the current candidate, or the one that replaces it.
 func (c *State) addAuthorsOfSpec(cand *v1alpha2.CandidateStatus) {
-	authors.Of(cand).WithSpec(c.writtenSpec(), c.serving.Active, c.Status).StoreIn(cand)
+	authors.Of(cand).WithSpec(c.writtenSpec(), c.promoted.Active, c.Status).StoreIn(cand)
 }
 
 // addAuthorsOfObjects takes the objects of the candidate that this decision replaces, if any.
@@ -241,7 +241,7 @@ func (c *State) withdrawCandidate() {
 // forgetChangesIfActive ends the authorship of the candidate's changes if a switch has made them active. That is also the case for the
 // candidate of a person who has applied the previous revision.
 func (c *State) forgetChangesIfActive() {
-	active := c.serving.Active
+	active := c.promoted.Active
 	if c.Status != nil && active != nil && c.Status.RevisionHash == active.RevisionHash {
 		changes := authors.Changes(c.Status.Changes)
 		c.earlierChanges = c.earlierChanges.Except(changes)

@@ -7,12 +7,13 @@
 //	select -> deploy -> compute the digest -> test -> (approval) -> run the pre-promotion Jobs -> scale to full size
 //	                                           +-> halt
 //
-// A decision calls the stage four times, because the candidate and the gate depend on each other:
+// A decision calls the stage several times, because the candidate and the gate depend on each other:
 //
 //	Advance           selects the candidate, and deploys it          select.go, halt.go, pins.go, deploy.go, digest.go
 //	StopIfUnapproved  stops Pods that may run only when approved     start.go
 //	RunChecks         tests the Pods                                 checks.go, ports.go, jobs.go
 //	Proceed           does what the gate permits                     prepromotion.go, start.go, inplace.go, size.go
+//	Claims            says what the idle color should run            color.go
 //
 // A candidate has two hashes. The revision hash covers the spec with the data of its ConfigMaps and Secrets, and is known
 // immediately. The digest identifies everything that an approval covers. Mutating admission controllers can change a Pod
@@ -29,9 +30,12 @@ import (
 	"github.com/countersign/countersign/api/v1alpha2"
 	"github.com/countersign/countersign/internal/approval/authors"
 	"github.com/countersign/countersign/internal/revision"
+	"github.com/countersign/countersign/internal/rollout/adoption"
 	"github.com/countersign/countersign/internal/rollout/checklist"
+	"github.com/countersign/countersign/internal/rollout/colors"
 	"github.com/countersign/countersign/internal/rollout/effect"
-	"github.com/countersign/countersign/internal/rollout/serving"
+	"github.com/countersign/countersign/internal/rollout/inplace"
+	"github.com/countersign/countersign/internal/rollout/promoted"
 	"github.com/countersign/countersign/internal/rollout/traffic"
 	"github.com/countersign/countersign/internal/rollout/world"
 	"github.com/countersign/countersign/internal/text/wording"
@@ -45,9 +49,11 @@ type State struct {
 	// out collects what this stage decides: writes, events, faults, checks to run, and when to decide again.
 	out effect.Output
 
-	// traffic and serving are the results of the earlier stages.
-	traffic traffic.State
-	serving serving.State
+	// These are the results of the earlier stages. Adoption also has the copy of the adopted Pods, which starts with the candidate.
+	traffic  traffic.State
+	promoted promoted.Revisions
+	inPlace  []v1alpha2.InPlaceStatus
+	Adoption adoption.State
 
 	// Status is the next status.candidate. It is nil if there is no candidate.
 	Status *v1alpha2.CandidateStatus
@@ -74,13 +80,18 @@ type State struct {
 	// Sealed is the content behind the digest that this decision has computed, or nil. Its ControllerRevision may not exist yet.
 	Sealed *revision.Stored
 
+	// PermittedActions start a pre-promotion Job or an in-place workload. They follow the writes to the candidate's color.
+	PermittedActions []effect.Action
+	// claims are those of the candidate, and of the copy of the adopted Pods.
+	claims []colors.Claim
+
 	// GateIsOpenForJob is true while the gate is open for the next pre-promotion Job.
 	GateIsOpenForJob bool
 	// startsIrreversibleJob is true if this decision starts a pre-promotion Job of an irreversible candidate.
 	startsIrreversibleJob bool
 	// jobHasJustSucceeded is true if this decision is the first to see the success of a pre-promotion Job.
 	jobHasJustSucceeded bool
-	// faults are what the inspection of the Release has found for people to fix.
+	// faults are the blockers that the earlier stages have found.
 	faults []*effect.Wait
 	// replacesPrevious is true if this decision replaces the Deployment of the previous revision.
 	replacesPrevious bool
@@ -92,13 +103,14 @@ type State struct {
 }
 
 // FromStatus returns the state that the status has stored. It decides nothing.
-func FromStatus(in *world.World, services traffic.State, active serving.State) State {
+func FromStatus(in *world.World, services traffic.State, revisions promoted.Revisions) State {
 	stored := &in.Release.Status
 	c := State{
 		in:               in,
 		out:              effect.NewOutput(in),
 		traffic:          services,
-		serving:          active,
+		promoted:         revisions,
+		Adoption:         adoption.FromStatus(in, revisions.Active),
 		Status:           stored.Candidate,
 		revisionNumber:   stored.RevisionNumber,
 		RolledBack:       stored.RolledBack.DeepCopy(),
@@ -115,8 +127,8 @@ func FromStatus(in *world.World, services traffic.State, active serving.State) S
 
 // FollowSwitch only takes note of what has already happened: a promotion, a rollback, or the end of a pre-promotion Job.
 // It starts nothing, so it is also right for a Release that is being deleted.
-func FollowSwitch(in *world.World, services traffic.State, active serving.State) State {
-	c := FromStatus(in, services, active)
+func FollowSwitch(in *world.World, services traffic.State, revisions promoted.Revisions) State {
+	c := FromStatus(in, services, revisions)
 	c.followCompletedSwitch()
 	c.readJobResults()
 	return c
@@ -124,10 +136,15 @@ func FollowSwitch(in *world.World, services traffic.State, active serving.State)
 
 // Advance makes the newest revision of the spec the candidate, and deploys it. faults are the problems that a user has
 // to fix in the Release. With a fault, the candidate gets no digest and is not deployed.
-func Advance(in *world.World, faults []*effect.Wait, services traffic.State, active serving.State) State {
+func Advance(
+	in *world.World, faults []*effect.Wait, services traffic.State, revisions promoted.Revisions, adopted adoption.State,
+	inPlace inplace.State,
+) State {
 	// 1. Which revision is the candidate? A completed switch comes first. Otherwise, the revision that was just
 	// rolled back would look like a new one, because the spec still has it.
-	c := FollowSwitch(in, services, active)
+	c := FollowSwitch(in, services, revisions)
+	c.Adoption = adopted
+	c.inPlace = inPlace.Status
 	c.faults = faults
 	c.unlistedServices = authors.NextUnlisted(&in.Release.Status, c.servicesRemovedFromRelease(), c.writtenSpec())
 	c.sourceUIDs = c.nextSourceUIDs()
@@ -217,7 +234,7 @@ func (c *State) FillStatus(status *v1alpha2.ReleaseStatus) {
 // missing ConfigMap makes no candidate, for example. Its hooks must still be new after people have fixed that.
 func (c *State) usedHooks() string {
 	isCandidate := c.Status != nil && c.Status.RevisionHash == c.in.RevisionHash
-	isActive := c.serving.Active != nil && c.serving.Active.RevisionHash == c.in.RevisionHash
+	isActive := c.promoted.Active != nil && c.promoted.Active.RevisionHash == c.in.RevisionHash
 	if isCandidate || isActive {
 		return c.in.Apply.UsedHooks
 	}
@@ -225,26 +242,7 @@ func (c *State) usedHooks() string {
 }
 
 // IdleColor is the color for the next candidate. If a revision is active, that is the other color.
-func (c *State) IdleColor() v1alpha2.Color { return c.in.IdleColor(c.serving.Active, c.Status) }
-
-// IdleColorUse tells stage serving how the candidate uses the idle color.
-func (c *State) IdleColorUse() effect.IdleColorUse {
-	use := effect.IdleColorUse{
-		Idle:                  c.IdleColor(),
-		MayChange:             c.MayChangeIdleColor(),
-		ReplacesPrevious:      c.replacesPrevious,
-		StartsIrreversibleJob: c.startsIrreversibleJob,
-		StoppedSince:          c.stoppedSince(),
-	}
-	if c.Status != nil {
-		hasStarted := c.Status.Size == v1alpha2.FullSize && c.environment().WantsPods()
-		use.Candidate = c.Status.Color
-		use.Unapproved = c.unapproved
-		use.WaitsForApprovalToStart = c.in.StartsAfterApproval() && !hasStarted
-		use.IsPreview = c.Status.Size == v1alpha2.PreviewSize
-	}
-	return use
-}
+func (c *State) IdleColor() v1alpha2.Color { return c.in.IdleColor(c.promoted.Active, c.Status) }
 
 // environment returns the Deployments in the candidate's color. They may not exist yet, or still run another revision.
 // IsDeployed tells whether they run the candidate.
@@ -266,12 +264,7 @@ func (c *State) MayContinue() bool {
 
 // Blockers returns the problems that a user has to fix before the candidate can continue, the most important fault first.
 func (c *State) Blockers() []*effect.Wait {
-	return slices.Concat(
-		c.faults,
-		c.serving.Output().WaitsOf(effect.Blocker),
-		c.traffic.Output().WaitsOf(effect.Blocker),
-		c.out.WaitsOf(effect.Blocker),
-	)
+	return slices.Concat(c.faults, c.traffic.Output().WaitsOf(effect.Blocker), c.out.WaitsOf(effect.Blocker))
 }
 
 // MayChangeIdleColor reports whether the operator may change the idle color for the candidate.
@@ -281,12 +274,12 @@ func (c *State) MayChangeIdleColor() bool { return c.MayContinue() && c.WaitForI
 // them. It is nil if the color is free.
 func (c *State) WaitForIdleColor() *effect.Wait {
 	switch {
-	case c.serving.RedeployingPrevious:
+	case c.promoted.TargetIsRedeploying:
 		return c.WaitForRedeployment()
-	case c.serving.SpecIsRollbackTarget:
+	case c.promoted.TargetIsReapplied:
 		return effect.WaitFor("the rollback to the previous revision, which was reapplied")
-	case c.serving.KeepsPrevious():
-		request := v1alpha2.EndObservationAnnotation + "=" + c.serving.Active.EndObservationRequest()
+	case c.promoted.KeepsStandby(c.in):
+		request := v1alpha2.EndObservationAnnotation + "=" + c.promoted.Active.EndObservationRequest()
 		return effect.NewWait(v1alpha2.BlockerObservation, "the end of the observation").By(v1alpha2.ActorOperator, "end-observation").
 			Advise("An approver can end it now, which gives up the automatic rollback: %s", c.in.AnnotateCommand(request))
 	case c.traffic.IsSwitching() || c.traffic.IsNarrowingSelectors(): // A Service can still select each Pod of the application.
@@ -309,10 +302,10 @@ func (c *State) WaitForRedeployment() *effect.Wait {
 	}
 
 	alternative := ""
-	hasAnnotation := !c.serving.SpecIsRollbackTarget && c.serving.Active.IdleColor != v1alpha2.IdleColorReclaimed
+	hasAnnotation := !c.promoted.TargetIsReapplied && c.promoted.Active.IdleColor != v1alpha2.IdleColorReclaimed
 	if c.Status != nil && c.Status.Halted == nil && hasAnnotation {
 		alternative = " (to start the candidate instead, withdraw the request)"
 	}
 	return effect.WaitFor("the Pods of %s for the rollback to %s%s%s",
-		idle, wording.ShortDigest(c.serving.Active.Replaced), alternative, c.in.TroubleSuffix(idle))
+		idle, wording.ShortDigest(c.promoted.Active.Replaced), alternative, c.in.TroubleSuffix(idle))
 }

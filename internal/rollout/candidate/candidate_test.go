@@ -14,9 +14,10 @@ import (
 	"github.com/countersign/countersign/internal/approval"
 	"github.com/countersign/countersign/internal/revision/configcopy"
 	"github.com/countersign/countersign/internal/rollout/checklist"
+	"github.com/countersign/countersign/internal/rollout/colors"
 	"github.com/countersign/countersign/internal/rollout/effect"
 	. "github.com/countersign/countersign/internal/rollout/internal/stagetest"
-	"github.com/countersign/countersign/internal/rollout/serving"
+	"github.com/countersign/countersign/internal/rollout/promoted"
 	"github.com/countersign/countersign/internal/rollout/traffic"
 	"github.com/countersign/countersign/internal/rollout/world"
 )
@@ -230,7 +231,10 @@ func TestRetryingTheCandidate(t *testing.T) {
 }
 
 func TestPreparingTheCandidate(t *testing.T) {
-	step := func(p *Case, s *State) { s.deployToIdleColor() }
+	step := func(p *Case, s *State) {
+		s.deployToIdleColor()
+		s.out.Actions = append(s.out.Actions, colors.Write(s.in, &s.out, s.traffic, Claims(*s, s.traffic)).OfCandidate...)
+	}
 	tables.Step(t, WithCandidate, step, []Row{
 		{"it is complete", AsIs, NoEffect},
 		{"no candidate", NoCandidate, NoEffect},
@@ -420,10 +424,10 @@ func wantsAbsentSecret(p *Case) {
 var tables = Tables[*State](func(p *Case) *State {
 	flow := traffic.FromStatus(p.World)
 	if flow.CompletedSwitch = p.Landed; p.Move != nil {
-		flow = traffic.ManageServices(flow, effect.Routes{Active: p.Status.Active}, p.Move)
+		flow = traffic.RequestSwitch(flow, p.Move)
 	}
-	active := serving.FromStatus(p.World, flow)
-	active.RedeployingPrevious = p.Restoring
+	active := promoted.Load(p.World)
+	active.TargetIsRedeploying = p.Restoring
 	c := FromStatus(p.World, flow, active)
 	c.Status, c.Checks = p.Status.Candidate, p.PrePromotion
 	if p.Invalid {

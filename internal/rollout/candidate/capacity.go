@@ -16,7 +16,7 @@ import (
 func (c *State) YieldsCapacity() bool {
 	return c.environment().Any(func(d *world.Instance) bool {
 		desired := c.DesiredReplicas(d.Slot.Workload)
-		return c.serving.LimitIdleReplicas(desired) < desired
+		return c.promoted.LimitIdleReplicas(desired) < desired
 	})
 }
 
@@ -32,9 +32,9 @@ func (c *State) warnIfCompetingWithActivePods() {
 	}
 	for _, deployment := range c.environment() {
 		active := &c.in.SourceOf(deployment.Slot.Workload).Adopted.Instance // serves until the first promotion
-		if promoted := c.serving.Active; promoted != nil {
-			counterpart := world.CounterpartOf(deployment.Slot.Backend(), c.in.Spec.Contents(), c.in.WorkloadsOf(&promoted.RevisionStatus))
-			active = c.in.Instance(counterpart.Slot(promoted.Color))
+		if running := c.promoted.Active; running != nil {
+			counterpart := world.CounterpartOf(deployment.Slot.Backend(), c.in.Spec.Contents(), c.in.WorkloadsOf(&running.RevisionStatus))
+			active = c.in.Instance(counterpart.Slot(running.Color))
 		}
 		if active.Ready > 0 {
 			c.warnIfCompeting(deployment, active)
@@ -52,8 +52,7 @@ func (c *State) warnIfCompeting(deployment, active *world.Instance) {
 			Advise("It is removed with the last Pod that uses it, so back up its data now. Then apply a version with another claim")
 		return
 	}
-	if warnAt := c.Status.StartTime.Add(usualStartDelay); !c.in.HasPassed(warnAt) {
-		c.out.WakeBy(warnAt)
+	if !c.out.IsDue(c.Status.StartTime.Add(usualStartDelay)) {
 		return
 	}
 
@@ -70,7 +69,7 @@ func (c *State) warnIfCompeting(deployment, active *world.Instance) {
 		c.out.Warn("The candidate's Pods do not start, and Deployment %s uses their hostPort %d", name, port).
 			Advise("Add a node for each candidate Pod, or remove hostPort and hostNetwork")
 	}
-	if c.serving.Active == nil && placement.Repels(active.Template.Spec, deployment.Template.Labels) {
+	if c.promoted.Active == nil && placement.Repels(active.Template.Spec, deployment.Template.Labels) {
 		c.out.Warn("The candidate's Pods do not start, and the required podAntiAffinity of Deployment %s keeps them away "+
 			"from its Pods", name).
 			Advise("Add nodes or reduce the replicas until the first promotion. Afterwards, the rule applies to each color on its own")
@@ -81,7 +80,7 @@ func (c *State) warnIfCompeting(deployment, active *world.Instance) {
 // that was enough before can be too small.
 func (c *State) warnOfMissingRoom() {
 	needed := c.fullPods()
-	if c.serving.Adoption.FirstRollbackTarget() != nil {
+	if c.Adoption.FirstRollbackTarget() != nil {
 		needed += c.environment().PodsAt(c.in.Replicas) // for the copy of the old Pods
 	}
 	warning := c.out.Warn("The promotion needs capacity for %s beside the active ones, and the candidate lacks quota, a node or a volume",

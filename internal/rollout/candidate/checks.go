@@ -11,23 +11,18 @@ import (
 	"github.com/countersign/countersign/internal/rollout/checklist"
 	"github.com/countersign/countersign/internal/rollout/effect"
 	"github.com/countersign/countersign/internal/rollout/internal/text"
-	"github.com/countersign/countersign/internal/rollout/serving"
 	"github.com/countersign/countersign/internal/rollout/world"
 	"github.com/countersign/countersign/internal/text/wording"
 )
 
 // RunChecks runs the prePromotion checks when all Pods of the candidate are available, until the candidate is
 // promoted. It halts a candidate that fails a check, or that exceeds its deadline.
-func RunChecks(c State, active serving.State) State {
+func RunChecks(c State) State {
 	c.copyBeforeChange()
-	c.serving = active
 	if c.Status == nil {
 		return c
 	}
 
-	if active.Output().FirstWait(effect.Blocker) != nil {
-		c.Status.ProgressTime = nil // People have to fix the copy of the adopted Pods.
-	}
 	if c.IsRunningJobs() {
 		c.Status.ProgressTime = nil // Jobs have their own timeouts, and only checks after them count.
 		return c
@@ -117,8 +112,7 @@ func (c *State) haltIfDeadlineExceeded() {
 	if !isInProgress || seconds <= 0 {
 		return
 	}
-	if deadline := c.in.DeadlineAfter(cand.ProgressTime.Time, seconds); !c.in.HasPassed(deadline) {
-		c.out.WakeBy(deadline)
+	if !c.out.IsDue(c.in.DeadlineAfter(cand.ProgressTime.Time, seconds)) {
 		return
 	}
 

@@ -6,10 +6,12 @@ package candidate
 import (
 	"fmt"
 	"maps"
+	"slices"
 
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/countersign/countersign/api/v1alpha2"
+	"github.com/countersign/countersign/internal/rollout/colors"
 	"github.com/countersign/countersign/internal/rollout/effect"
 	"github.com/countersign/countersign/internal/rollout/world"
 	"github.com/countersign/countersign/internal/workload/servicespec"
@@ -26,14 +28,14 @@ func IsDeployed(cand *v1alpha2.CandidateStatus, environment world.Environment) b
 func (c *State) WaitBeforeDeploying() *effect.Wait {
 	switch {
 	case c.Status != nil && c.YieldsCapacity():
-		return effect.WaitFor("capacity for the active Pods of %s%s", c.serving.Active.Color, c.in.TroubleSuffix(c.serving.Active.Color))
+		return effect.WaitFor("capacity for the active Pods of %s%s", c.promoted.Active.Color, c.in.TroubleSuffix(c.promoted.Active.Color))
 	case c.WaitsForRestOfApply():
 		return effect.WaitFor("the rest of the apply")
 	case c.in.AwaitsAdoption():
 		return effect.WaitFor("Deployment %s to finish its rollout (or adopt it as it is: kubectl rollout pause deployment/%[1]s -n %s)",
 			c.in.SourceAwaitingAdoption().Name, c.in.Release.Namespace)
-	case c.serving.Adoption.DeploymentWithoutImages() != "":
-		return effect.WaitFor("a ready Pod of Deployment %s that reports its images", c.serving.Adoption.DeploymentWithoutImages())
+	case c.Adoption.DeploymentWithoutImages() != "":
+		return effect.WaitFor("a ready Pod of Deployment %s that reports its images", c.Adoption.DeploymentWithoutImages())
 	}
 	return nil
 }
@@ -63,12 +65,8 @@ func (c *State) deployToIdleColor() {
 		c.Status.ProgressTime = c.in.TimestampPtr()
 	}
 
-	// The template needs its copies of ConfigMaps and Secrets. An old object with the same name has to disappear first.
-	if environment.Any((*world.Instance).IsTerminating) {
-		return
-	}
-	copyNamesAreFree := c.out.EnsureConfigCopies(c.Status.Config)
-	if !copyNamesAreFree {
+	// The templates follow the new snapshots in the same decision. If one of those fails, the operator stops there.
+	if obstacle := colors.Prepare(c.in, &c.out, environment, c.Status.Config); obstacle > colors.NewSnapshots {
 		return
 	}
 	if !IsDeployed(c.Status, environment) || c.containerWithLostDigest(environment) != "" {
@@ -91,7 +89,7 @@ func (c *State) deployToIdleColor() {
 func (c *State) scaleToDesiredReplicas(environment world.Environment) {
 	c.scalesWithPermit = c.NeedsPermitToStart()
 	if !c.scalesWithPermit {
-		c.out.ScaleTo(environment, c.DesiredReplicas, "the candidate needs a different replica count")
+		c.claimColor(c.DesiredReplicas, "")
 	}
 
 	// An autoscaler can add Pods shortly before the deadline. These Pods get the full time to start.
@@ -137,7 +135,7 @@ func (c *State) writeTemplates(environment world.Environment) {
 		}
 	}
 
-	previous := c.serving.Previous
+	previous := c.promoted.Previous
 	c.replacesPrevious = previous != nil && previous.Color == c.Status.Color
 
 	if len(c.unresolvedTagsOfColor()) > 0 {
@@ -150,17 +148,18 @@ func (c *State) writeTemplates(environment world.Environment) {
 	if c.NeedsPermitToStart() {
 		size = world.Uniform(0) // A new template inherits no Pods. Only startPodsIfPermitted adds Pods.
 	}
-	c.applyDeployments(c.Status.RevisionHash, size)
+	c.claimColor(size, c.Status.RevisionHash)
 }
 
-// applyDeployments gives the idle color the candidate's templates.
-func (c *State) applyDeployments(revisionHash string, size world.Size) {
-	content := c.revisionContent()
-	for _, deployment := range c.environment() {
-		apply := effect.NewApplyDeployment(c.in, content, revisionHash, deployment, size)
-		apply.RevisionNumber = c.revisionNumber
-		c.out.Do(apply)
+// claimColor asks for a size of the candidate. With a revision hash, it also asks for its templates.
+func (c *State) claimColor(size world.Size, revisionHash string) {
+	claim := colors.Claim{Role: colors.Candidate, Color: c.Status.Color, Because: "the candidate needs a different replica count"}
+	claim.Replicas = colors.Sizes(c.environment(), size)
+	if revisionHash != "" {
+		claim.Outdated = c.environment()
+		claim.Content = colors.Content{Revision: c.revisionContent(), Label: revisionHash, CandidateNumber: c.revisionNumber}
 	}
+	c.claims = append(slices.Clip(c.claims), claim)
 }
 
 // When the Deployment of the candidate has another template than the digest covers, the operator writes the template again.
@@ -193,7 +192,7 @@ func (c *State) renumberIfRestoreFailed(environment world.Environment, wasRestor
 func (c *State) routePreviews(color v1alpha2.Color) {
 	for i := range c.in.Services {
 		svc := &c.in.Services[i]
-		if c.in.MayWriteSelector(svc) && c.in.NamesService(c.serving.Active, svc.Name) && c.in.HasPreview(svc) {
+		if c.in.MayWriteSelector(svc) && c.in.NamesService(c.promoted.Active, svc.Name) && c.in.HasPreview(svc) {
 			c.routePreview(svc, c.in.NewestBackendOf(svc).Slot(color), world.PortsWith(c.in.SpecServices(), svc))
 		}
 	}
@@ -202,8 +201,8 @@ func (c *State) routePreviews(color v1alpha2.Color) {
 // returnPreviewsIfUnserved makes the preview Services select the active color, if the idle color has no Pods for them or is
 // about to lose them. The Job of a check must never reach the active revision, so a candidate keeps the previews during its tests.
 func (c *State) returnPreviewsIfUnserved() {
-	active := c.serving.Active
-	if active == nil || c.traffic.IsSwitching() || !c.serving.HasReadyPods() {
+	active := c.promoted.Active
+	if active == nil || c.traffic.IsSwitching() || !c.promoted.HasReadyPods(c.in) {
 		return
 	}
 	idle := c.in.NewestEnvironment(active.Color.Other())

@@ -68,7 +68,7 @@ func (c *State) mayComputeDigest(environment world.Environment) bool {
 		return false
 	case c.Status.Digest == "" && c.tagThatNeedsDigest() != "":
 		return false
-	case len(c.faults) > 0 || c.serving.Output().FirstWait(effect.Blocker) != nil:
+	case len(c.faults) > 0:
 		return false
 	}
 	return c.in.ServicesExist() // The digest covers their ports.
@@ -94,8 +94,8 @@ func (c *State) revisionContent() *revision.Revision {
 	content := c.in.NewestRevision()
 	content.Number = c.Status.RevisionNumber
 	content.Images = c.Status.Images
-	content.RemovedServices = c.in.UnlistedServices(c.serving.Active)
-	content.Adopted = c.serving.Adoption.FirstRollbackTarget()
+	content.RemovedServices = c.in.UnlistedServices(c.promoted.Active)
+	content.Adopted = c.Adoption.FirstRollbackTarget()
 	return &content
 }
 

@@ -56,7 +56,7 @@ func (c *State) followCompletedSwitch() {
 		return
 	}
 	c.forgetChangesIfActive()
-	failed := c.serving.RolledBackRevision
+	failed := c.promoted.RolledBack
 	switch {
 	case completed.Reason.Promotes():
 		c.RolledBack = nil
@@ -152,8 +152,8 @@ func (c *State) retryIfRequested() {
 		requester, halted.RevisionNumber, c.Status.RevisionNumber))
 }
 
-// stopIfVetoed sets the VetoTime of a vetoed candidate, and clears it when the veto is withdrawn. Stage serving scales a
-// stopped candidate down. If that has already happened when the veto is withdrawn, the new Pods have to pass the checks again.
+// stopIfVetoed sets the VetoTime of a vetoed candidate, and clears it when the veto is withdrawn. The color of a
+// stopped candidate drains. If that has already happened when the veto is withdrawn, the new Pods have to pass the checks again.
 func (c *State) stopIfVetoed() {
 	if c.Status == nil || c.traffic.IsSwitching() {
 		return

@@ -99,11 +99,8 @@ func (c *State) haltForLostDigest(container string) {
 // imagesOfRollbackTarget returns the pinned images of the rollback target if the candidate has its spec, or nil. Their Pods share the
 // revision label, which a rollback makes the Services select without an approval. So the candidate must not follow a moved tag.
 func (c *State) imagesOfRollbackTarget() []string {
-	if c.Status == nil || c.serving.Active == nil {
-		return nil
-	}
-	target := c.serving.Active.RedeployableRevision(c.serving.Previous)
-	if target == nil || target.RevisionHash != c.Status.RevisionHash {
+	target := c.promoted.Redeployable()
+	if c.Status == nil || target == nil || target.RevisionHash != c.Status.RevisionHash {
 		return nil
 	}
 	return target.Images
@@ -155,7 +152,7 @@ func (c *State) resolveTags(environment world.Environment) (areResolved bool) {
 	// The first Pod has a revision hash of its own, so its Deployment does not count as that of the candidate.
 	firstPodHash := c.Status.RevisionHash + v1alpha2.FirstPodSuffix
 	if !environment.Runs(firstPodHash) || !environment.WantsPods() {
-		c.applyDeployments(firstPodHash, world.Uniform(1))
+		c.claimColor(world.Uniform(1), firstPodHash)
 		return false
 	}
 	pinned, isComplete := c.pinEnvironment(func(d *world.Instance) map[string]string {

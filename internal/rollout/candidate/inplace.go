@@ -33,7 +33,7 @@ import (
 // newInPlace returns the in-place Deployments of the spec that the active revision lacks, and that can run beside all present Pods.
 func (c *State) newInPlace() (workloads []v1alpha2.Workload) {
 	var running []v1alpha2.Workload
-	if active := c.serving.Active; active != nil {
+	if active := c.promoted.Active; active != nil {
 		running = c.in.WorkloadsOf(&active.RevisionStatus)
 	}
 	replacesWorkload := slices.ContainsFunc(running, func(old v1alpha2.Workload) bool {
@@ -112,15 +112,15 @@ func (c *State) runNewInPlaceIfPermitted(permits Permits) {
 
 func (c *State) startInPlace(name string, permit effect.VerifyGate) {
 	content := &c.in.StoredRevision(c.Status.Digest).Revision
-	write, isNeeded := inplace.StartBeforeSwitch(c.in, c.serving.Active, content, content.Workload(name))
+	write, isNeeded := inplace.StartBeforeSwitch(c.in, c.promoted.Active, content, content.Workload(name))
 	if !isNeeded {
 		return
 	}
-	if effect.FindVerifyGate(c.out.Actions) == nil {
-		c.out.Do(permit)
+	if effect.FindVerifyGate(slices.Concat(c.out.Actions, c.PermittedActions)) == nil {
+		c.PermittedActions = append(c.PermittedActions, permit)
 	}
 	write.IsOfCandidate = true
-	c.out.Do(write)
+	c.PermittedActions = append(c.PermittedActions, write)
 	c.Status.StartedWorkloads = sets.List(sets.New(c.Status.StartedWorkloads...).Insert(name))
 }
 
@@ -129,7 +129,7 @@ func (c *State) startInPlace(name string, permit effect.VerifyGate) {
 func (c *State) endStartedWorkloads() {
 	var remaining []string
 	for _, name := range c.Status.StartedWorkloads {
-		isActive := slices.ContainsFunc(c.serving.InPlace.Status, func(entry v1alpha2.InPlaceStatus) bool {
+		isActive := slices.ContainsFunc(c.inPlace, func(entry v1alpha2.InPlaceStatus) bool {
 			return entry.Kind == v1alpha2.Deployment && entry.Name == name
 		})
 		if workload := c.inPlaceDeployment(name); workload.Exists && !isActive {
@@ -210,14 +210,14 @@ func (c *State) adviceOnHeldWork() string {
 // adviceOnChangedNeighbors names the serving workloads that an unready workload of the candidate can reach only in their active version.
 func (c *State) adviceOnChangedNeighbors() string {
 	unready := c.environment().Find(func(d *world.Instance) bool { return d.Exists && d.Ready < d.Replicas })
-	if unready == nil || c.serving.Active == nil {
+	if unready == nil || c.promoted.Active == nil {
 		return ""
 	}
 	held := c.newInPlace()
 	var changed []string
 	for _, source := range c.in.Sources {
 		isNeighbor := source.Workload != unready.Slot.Workload && v1alpha2.ServesTraffic(c.in.SpecServices(), source.Workload)
-		hasChanged := !slices.Contains(c.serving.Active.Sources, source.Ref())
+		hasChanged := !slices.Contains(c.promoted.Active.Sources, source.Ref())
 		if isNeighbor && hasChanged && world.DeploymentNamed(source.Workload, held) == nil {
 			changed = append(changed, source.Workload)
 		}

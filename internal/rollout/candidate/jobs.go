@@ -55,8 +55,7 @@ func (c *State) runJobChecks(declared []v1alpha2.Check, environment world.Enviro
 func (c *State) waitBeforeJob(check v1alpha2.Check, pods []jobrun.Target) string {
 	if c.Status.ReadyTime != nil {
 		endOfDelay := c.Status.ReadyTime.Add(world.Seconds(check.InitialDelaySeconds))
-		if !c.in.HasPassed(endOfDelay) {
-			c.out.WakeBy(endOfDelay)
+		if !c.out.IsDue(endOfDelay) {
 			return fmt.Sprintf("The Job starts %s after the Pods are ready", wording.Seconds(check.InitialDelaySeconds))
 		}
 	}

@@ -192,13 +192,13 @@ func (c *State) addImages(images []string) {
 // pinWhileWaiting runs the Jobs while the candidate waits for the rest of its apply or for an observation. They run no code, and
 // replace no Pod.
 func (c *State) pinWhileWaiting() {
-	if !c.MayContinue() || c.serving.SpecIsRollbackTarget || c.traffic.IsSwitching() {
+	if !c.MayContinue() || c.promoted.TargetIsReapplied || c.traffic.IsSwitching() {
 		return
 	}
 	switch {
 	case c.WaitsForRestOfApply(): // The Jobs stay for the candidate of the next write.
 		c.runPinJobs()
-	case c.serving.KeepsPrevious():
+	case c.promoted.KeepsStandby(c.in):
 		c.pinTags()
 	}
 }
@@ -253,8 +253,7 @@ func (c *State) runPinJobs() {
 		case job.images == nil:
 			deadline := c.in.DeadlineAfter(job.stored.CreationTime, seconds)
 			c.out.WakeBy(job.stored.CreationTime.Add(pinPodDelay))
-			c.out.WakeBy(deadline)
-			if seconds > 0 && c.in.HasPassed(deadline) && c.awaitsFirstPinJobs() {
+			if c.out.IsDue(deadline) && seconds > 0 && c.awaitsFirstPinJobs() {
 				problem := fmt.Sprintf("No node has pulled the images of the candidate within %s%s",
 					wording.Seconds(seconds), pinTroubleSuffix(jobs))
 				c.haltCandidate(v1alpha2.ReasonProgressDeadlineExceeded, text.Sentences(problem, c.howToRetry()))

@@ -235,8 +235,7 @@ func (c *State) runPrePromotionJob(item *v1alpha2.PrePromotionJob, permit effect
 	if write == nil {
 		return
 	}
-	c.out.Do(permit)
-	c.out.Do(write)
+	c.PermittedActions = []effect.Action{permit, write}
 	if current.Job.UID == "" {
 		return // The write creates the Job suspended. A later decision starts it.
 	}

@@ -22,7 +22,7 @@ func (c *State) updateProvenance() {
 	if !c.matchesSpec() {
 		return
 	}
-	traced := c.in.TraceProvenance(c.Status, c.serving.Active)
+	traced := c.in.TraceProvenance(c.Status, c.promoted.Active)
 	c.Status.Contributors = traced.Contributors(c.Status.Contributors)
 	if c.in.Attestations.Unread > 0 {
 		c.out.WakeBy(c.in.Now.Add(attestationReadDelay))
@@ -43,10 +43,10 @@ func (c *State) judgeCodeReviews() *v1alpha2.CodeReviews {
 	if !slices.ContainsFunc(c.in.Policies, approval.Policy.AcceptsReviews) {
 		return nil
 	}
-	if c.serving.Active == nil { // Its attestations lack an active commit, so it always needs the extra approval.
+	if c.promoted.Active == nil { // Its attestations lack an active commit, so it always needs the extra approval.
 		return &v1alpha2.CodeReviews{Problem: "it is the first promotion"}
 	}
-	reviews := c.in.CodeReviews(c.Status, c.serving.Active, c.RolledBack)
+	reviews := c.in.CodeReviews(c.Status, c.promoted.Active, c.RolledBack)
 	problem := c.whyVotesAreRequired()
 	if problem == "" && len(reviews.Rules) > 0 {
 		problem = c.describeUnseenChange()
@@ -59,7 +59,7 @@ func (c *State) judgeCodeReviews() *v1alpha2.CodeReviews {
 
 // describeUnseenChange describes a change that the reviewers may not have seen, or is empty.
 func (c *State) describeUnseenChange() string {
-	active := c.serving.Active
+	active := c.promoted.Active
 	git := c.in.FromGit(active, approval.TrustedForReviews(c.in.Policies))
 	for _, changed := range c.in.ChangedConfig(active) {
 		if !git.Has(changed.Kind, changed.Name) {

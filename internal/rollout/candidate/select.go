@@ -42,11 +42,11 @@ func (c *State) selectCandidate() {
 		return
 	}
 
-	active := c.serving.Active
+	active := c.promoted.Active
 	switch {
 	case active != nil && active.RevisionHash == c.in.RevisionHash:
 		c.withdrawCandidate()
-	case c.serving.SpecIsRollbackTarget:
+	case c.promoted.TargetIsReapplied:
 		c.selectRollbackTarget()
 	case c.matchesSpec():
 		c.Status.Color = c.IdleColor()
@@ -155,7 +155,7 @@ func (c *State) noteStrandedServices() {
 		return
 	}
 	c.Status.StrandedServices = nil
-	active := c.serving.Active
+	active := c.promoted.Active
 	for i := range c.in.Services {
 		svc := &c.in.Services[i]
 		former := c.in.FormerWorkloadBehind(svc)
@@ -181,10 +181,10 @@ func (c *State) WaitsForRestOfApply() bool {
 
 // endOfApply is until when the candidate waits for more changes, or zero.
 func (c *State) endOfApply() time.Time {
-	return apply.CandidateSettlesAt(c.Status, c.serving.Active, c.serving.Previous)
+	return apply.CandidateSettlesAt(c.Status, c.promoted.Active, c.promoted.Previous)
 }
 
 // RequestsRollback reports whether the candidate is the rollback target, and that rollback is not aborted.
 func (c *State) RequestsRollback() bool {
-	return c.serving.SpecIsRollbackTarget && c.Status != nil && c.Status.Halted == nil
+	return c.promoted.TargetIsReapplied && c.Status != nil && c.Status.Halted == nil
 }

@@ -39,11 +39,11 @@ func (c *State) DesiredReplicas(workload string) int32 {
 // as the active revision has. For example, if replicas has just dropped from 12 to 10, the switch waits until the active
 // revision is scaled down too.
 func (c *State) RequiredReplicas(workload string) int32 {
-	needsFewerPods := c.serving.Replicas(workload) > c.in.Replicas(workload) // Its replicas have come with its template.
+	needsFewerPods := c.promoted.Size(c.in)(workload) > c.in.Replicas(workload) // Its replicas have come with its template.
 	if c.Status.Size != v1alpha2.FullSize || needsFewerPods {
 		return c.DesiredReplicas(workload)
 	}
-	return max(c.FullReplicas(workload), c.serving.ReadyPods(workload))
+	return max(c.FullReplicas(workload), c.promoted.ReadyPods(c.in, workload))
 }
 
 // fullPods and desiredPods are the sums of FullReplicas and DesiredReplicas over the candidate's environment.
@@ -59,7 +59,7 @@ func (c *State) startsAsPreview() bool {
 func (c *State) chooseSize(environment world.Environment) {
 	cand := c.Status
 	// The Pods of the previous revision can already be those of the candidate. A rollback needs all of them.
-	previous := c.serving.Previous
+	previous := c.promoted.Previous
 	runsAsPrevious := previous != nil && previous.Color == cand.Color && IsDeployed(cand, environment)
 	hasPreviews := c.startsAsPreview()
 	// Teams usually set previewReplicas only when they see that the candidate lacks capacity, so it applies to that candidate.

@@ -25,10 +25,10 @@ func (c *State) WaitsForApprovalToStart() bool {
 // each policy, because the operator has to store its AuditRecord before its Pods start.
 func (c *State) NeedsPermitToStart() bool { return c.in.StartsAfterApproval() || c.IsReinstating() }
 
-// StopIfUnapproved stops a candidate for which the gate is closed, however it got its Pods. Stage serving scales them down, and stage
+// StopIfUnapproved stops a candidate for which the gate is closed, however it got its Pods. Its color then drains, and stage
 // retention deletes the Jobs that the checks no longer list.
 func StopIfUnapproved(c State, gateIsClosed bool) State {
-	if !gateIsClosed || c.traffic.IsSwitching() || c.serving.SpecIsRollbackTarget {
+	if !gateIsClosed || c.traffic.IsSwitching() || c.promoted.TargetIsReapplied {
 		return c
 	}
 	wasRolledBack := c.Status.Halted != nil && c.Status.Halted.Reason == v1alpha2.ReasonRolledBack
@@ -98,8 +98,8 @@ func (c *State) startPodsIfPermitted(permit *effect.VerifyGate) {
 		c.Status.Size = v1alpha2.FullSize // This changes DesiredReplicas.
 		c.Status.ProgressTime = c.in.TimestampPtr()
 	}
-	c.out.Do(*permit)
-	c.out.ScaleTo(environment, c.DesiredReplicas, "the gate is open for the candidate's Pods")
+	c.out.Do(*permit) // The writes to the color follow this stage's output.
+	c.claimColor(c.DesiredReplicas, "")
 }
 
 // mayStartEarlierTemplate reports whether a ReplicaSet of an earlier template may still have or want Pods. Kubernetes would scale it up.

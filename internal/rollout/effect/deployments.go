@@ -11,24 +11,15 @@ import (
 	"github.com/countersign/countersign/internal/rollout/world"
 )
 
-// Scale sets the replicas of a Deployment.
-func (o *Output) Scale(deployment *world.Instance, replicas int32, because string) {
-	o.Do(Scale{
+// NewScale returns the write that sets the replicas of a Deployment, and resumes it.
+func NewScale(deployment *world.Instance, replicas int32, because string) Scale {
+	return Scale{
 		Slot:            deployment.Slot,
 		Generation:      deployment.Generation,
 		ResourceVersion: deployment.ResourceVersion,
 		Replicas:        replicas,
 		Resume:          deployment.Paused,
 		Because:         because,
-	})
-}
-
-// ScaleTo gives the Release's Deployments in an environment a size, unless they have it.
-func (o *Output) ScaleTo(environment world.Environment, size world.Size, because string) {
-	for _, deployment := range environment {
-		if replicas := size(deployment.Slot.Workload); deployment.IsManaged() && deployment.Replicas != replicas {
-			o.Scale(deployment, replicas, because)
-		}
 	}
 }
 
@@ -51,25 +42,6 @@ func (o *Output) EnsureConfigCopies(config []v1alpha2.ConfigSnapshot) bool {
 		}
 	}
 	return free
-}
-
-// NewApplyDeployment returns the write that deploys one workload to a color. A candidate, a rollback, a deleted Deployment and the
-// copy of adopted Pods all get their Deployment from here.
-func NewApplyDeployment(in *world.World, r *revision.Revision, hash string, into *world.Instance, size world.Size) ApplyDeployment {
-	workload := r.Render(r.Workload(into.Slot.Workload))
-	metadata := in.MetadataFor(workload.Name)
-	return ApplyDeployment{
-		Slot:                    into.Slot,
-		Generation:              into.Generation,
-		RevisionHash:            hash,
-		Replicas:                size(workload.Name),
-		Template:                workload.Template,
-		MinReadySeconds:         workload.MinReadySeconds,
-		ProgressDeadlineSeconds: r.Spec.ProgressDeadlineSeconds,
-		EndOld:                  true,
-		Metadata:                metadata,
-		ChangesMetadata:         metadata.Stamp() != into.Inherited,
-	}
 }
 
 // EnsureRevisionIsStored creates the ControllerRevision of a revision if it is missing, and reports whether it exists.

@@ -5,11 +5,8 @@
 // does not write to the cluster. It collects its effects in an Output, and package status joins them to a
 // Decision:
 //
-//	s.out.Scale(deployment, 0, "no revision needs these Pods")
-//	s.out.WakeBy(deadline)
-//
-// A stage cannot import the stages after it. So this package also has the values that later stages pass to
-// earlier stages: SwitchRequest, Routes and IdleColorUse.
+//	out.Delete(effect.Job, job.Name, job.UID, "no check needs this Job")
+//	out.WakeBy(deadline)
 package effect
 
 import (

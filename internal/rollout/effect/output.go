@@ -55,6 +55,12 @@ func (o *Output) RecordWarningEvent(reason, message string) {
 	o.Events = append(o.Events, Event{Warning: true, Reason: reason, Message: wording.OneLine(message)})
 }
 
+// IsDue reports whether a time has passed. If it has not, it schedules another decision for that time.
+func (o *Output) IsDue(t time.Time) bool {
+	o.WakeBy(t)
+	return o.in.HasPassed(t)
+}
+
 // WakeBy schedules another decision at t, if that is in the future.
 func (o *Output) WakeBy(t time.Time) {
 	if t.After(o.in.Now) {

@@ -194,9 +194,9 @@ func (g *State) waitForRouting() *effect.Wait {
 	switch {
 	case !g.in.PreviewsComplete(g.in.PreviewedServices(), cand.Color, g.candidate.DesiredReplicas):
 		return effect.WaitFor("the endpoints of the preview Services").Briefly()
-	case cand.Size == v1alpha2.FullSize && g.serving.Adoption.WaitsForCopy(otherColor): // the copy starts when the candidate is scaled up
+	case cand.Size == v1alpha2.FullSize && g.candidate.Adoption.WaitsForCopy(otherColor): // the copy starts when the candidate is scaled up
 		waitForCopy := effect.WaitFor("the Pods of %s, the copy of Deployment %s for a rollback",
-			otherColor, text.List(g.serving.Adoption.ServingDeployments()))
+			otherColor, text.List(g.candidate.Adoption.ServingDeployments()))
 		return cmp.Or(effect.WaitForOutdatedPod(g.in.InColors(otherColor)), waitForCopy)
 	case g.in.NextSwitchMayOverlap() && cmp.Or(g.in.OutdatedPodInOverlap(), &world.Pod{}).Terminating:
 		return effect.WaitFor("Pod %s to lose its routing labels", g.in.OutdatedPodInOverlap().Name).Briefly()

@@ -4,7 +4,7 @@
 // Package gate is the stage that decides whether the candidate may get traffic. CountVotes evaluates the votes. PromoteIfOpen
 // requests a switch unless there are Blockers, such as a missing approval or a check that has not passed:
 //
-//	votes := gate.CountVotes(in, services, active, cand)
+//	votes := gate.CountVotes(in, services, revisions, cand)
 //	cand = candidate.Proceed(cand, votes.Permits())
 //	votes = gate.PromoteIfOpen(votes, cand)
 //	if votes.SwitchRequest != nil {
@@ -30,7 +30,7 @@ import (
 	"github.com/countersign/countersign/internal/rollout/candidate"
 	"github.com/countersign/countersign/internal/rollout/effect"
 	"github.com/countersign/countersign/internal/rollout/internal/text"
-	"github.com/countersign/countersign/internal/rollout/serving"
+	"github.com/countersign/countersign/internal/rollout/promoted"
 	"github.com/countersign/countersign/internal/rollout/traffic"
 	"github.com/countersign/countersign/internal/rollout/world"
 )
@@ -41,9 +41,9 @@ type State struct {
 	in  *world.World
 	out effect.Output
 
-	// traffic, serving and candidate are the results of the earlier stages.
+	// traffic, promoted and candidate are the results of the earlier stages.
 	traffic   traffic.State
-	serving   serving.State
+	promoted  promoted.Revisions
 	candidate candidate.State
 
 	// votes says for each vote whether it counts, and why not.
@@ -68,13 +68,13 @@ type State struct {
 }
 
 // FromStatus returns the votes that the status has stored. It decides nothing.
-func FromStatus(in *world.World, services traffic.State, active serving.State, cand candidate.State) State {
+func FromStatus(in *world.World, services traffic.State, revisions promoted.Revisions, cand candidate.State) State {
 	stored := &in.Release.Status
 	return State{
 		in:        in,
 		out:       effect.NewOutput(in),
 		traffic:   services,
-		serving:   active,
+		promoted:  revisions,
 		candidate: cand,
 		votes:     stored.Votes,
 		approvals: stored.Approvals,
@@ -96,8 +96,8 @@ func (g *State) FillStatus(status *v1alpha2.ReleaseStatus) {
 }
 
 // CountVotes evaluates the votes, the preconditions and the break-glass requests for the candidate, and explains each vote.
-func CountVotes(in *world.World, services traffic.State, active serving.State, cand candidate.State) State {
-	g := FromStatus(in, services, active, cand)
+func CountVotes(in *world.World, services traffic.State, revisions promoted.Revisions, cand candidate.State) State {
+	g := FromStatus(in, services, revisions, cand)
 	g.votes = nil
 	g.approvals = ""
 	g.preconditions = nil
@@ -207,14 +207,14 @@ func (g *State) describeEarlierPromotion(vote approval.Vote) string {
 	}
 	promotion := g.traffic.History[i]
 
-	promoted := "an earlier revision"
-	if active := g.serving.Active; active != nil && active.Digest == vote.Digest {
-		promoted = "the active revision"
+	revision := "an earlier revision"
+	if active := g.promoted.Active; active != nil && active.Digest == vote.Digest {
+		revision = "the active revision"
 	}
 	if vote.Decision == approval.Approve && slices.Contains(promotion.Approvers, vote.User) {
-		return "The vote helped to promote " + promoted
+		return "The vote helped to promote " + revision
 	}
-	return fmt.Sprintf("The vote is for %s, which was promoted without it", promoted)
+	return fmt.Sprintf("The vote is for %s, which was promoted without it", revision)
 }
 
 // VoteIsForPromotedRevision reports whether the vote in a slot is for a promoted revision. An event saying that such a vote does not

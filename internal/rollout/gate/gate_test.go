@@ -14,10 +14,9 @@ import (
 	"github.com/countersign/countersign/internal/approval"
 	"github.com/countersign/countersign/internal/revision"
 	"github.com/countersign/countersign/internal/rollout/candidate"
-	"github.com/countersign/countersign/internal/rollout/effect"
 	. "github.com/countersign/countersign/internal/rollout/internal/stagetest"
 	"github.com/countersign/countersign/internal/rollout/internal/text"
-	"github.com/countersign/countersign/internal/rollout/serving"
+	"github.com/countersign/countersign/internal/rollout/promoted"
 	"github.com/countersign/countersign/internal/rollout/traffic"
 	"github.com/countersign/countersign/internal/rollout/world"
 )
@@ -125,10 +124,10 @@ func TestRejectedRevisions(t *testing.T) {
 var tables = Tables[*State](func(p *Case) *State {
 	flow := traffic.FromStatus(p.World)
 	if flow.CompletedSwitch = p.Landed; p.Move != nil {
-		flow = traffic.ManageServices(flow, effect.Routes{Active: p.Status.Active}, p.Move)
+		flow = traffic.RequestSwitch(flow, p.Move)
 	}
-	active := serving.FromStatus(p.World, flow)
-	active.RedeployingPrevious = p.Restoring
+	active := promoted.Load(p.World)
+	active.TargetIsRedeploying = p.Restoring
 	cand := candidate.FromStatus(p.World, flow, active)
 	cand.Checks = p.PrePromotion
 	g := FromStatus(p.World, flow, active, cand)

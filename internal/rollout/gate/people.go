@@ -93,7 +93,7 @@ func (g *State) waitForDelay(delay approval.Delay, verdict approval.Verdict) *ef
 // adviseSeveralAuthors names the way out for a team whose members have all become authors. The operator cannot see the members of a group.
 func (g *State) adviseSeveralAuthors(wait *effect.Wait) {
 	people := slices.DeleteFunc(slices.Clone(g.candidate.Status.Authors), func(user string) bool { return !g.in.People.IsPerson(user) })
-	if len(people) > 1 && g.serving.Active != nil {
+	if len(people) > 1 && g.promoted.Active != nil {
 		wait.Advise("If too few approvers remain, %s", approval.HowToResetAuthors)
 	}
 }

@@ -3,18 +3,6 @@
 
 package gate
 
-// The operator asks each precondition in the background, once in each period, as long as the candidate can continue. A failure counts
-// immediately. A yes counts for two periods and one timeout, so that one lost answer changes nothing. With the defaults:
-//
-//	time  answer  the precondition
-//	0:00  no      is not met
-//	0:30  yes     is met until 1:40
-//	1:00  none    is met until 1:40
-//	1:30  yes     is met until 2:40
-//	2:00  no      is not met
-//
-// The status shows the result, but the gate never trusts it. A new leader promotes nothing until it has its own yes.
-
 import (
 	"crypto/sha256"
 	"encoding/hex"
@@ -29,6 +17,18 @@ import (
 	"github.com/countersign/countersign/internal/rollout/world"
 )
 
+// The operator asks each precondition in the background, once in each period, as long as the candidate can continue. A failure counts
+// immediately. A yes counts for two periods and one timeout, so that one lost answer changes nothing. With the defaults:
+//
+//	time  answer  the precondition
+//	0:00  no      is not met
+//	0:30  yes     is met until 1:40
+//	1:00  none    is met until 1:40
+//	1:30  yes     is met until 2:40
+//	2:00  no      is not met
+//
+// The status shows the result, but the gate never trusts it. A new leader promotes nothing until it has its own yes.
+
 // askPreconditions declares the runs of the preconditions, and lists their answers for the status. It returns when the yes of each
 // precondition expires.
 func (g *State) askPreconditions() (metUntil map[string]time.Time) {
@@ -38,7 +38,7 @@ func (g *State) askPreconditions() (metUntil map[string]time.Time) {
 	}
 
 	metUntil = map[string]time.Time{}
-	subject := g.in.SubjectOfPrecondition(g.candidate.Status, g.serving.Active)
+	subject := g.in.SubjectOfPrecondition(g.candidate.Status, g.promoted.Active)
 	for _, name := range names {
 		entry := v1alpha2.PreconditionStatus{Name: name, Digest: subject.Digest, State: v1alpha2.CheckInconclusive}
 		switch template := g.in.CheckTemplates[name]; {
@@ -80,8 +80,7 @@ func (g *State) readAnswer(run effect.CheckRun) (entry v1alpha2.PreconditionStat
 	lifetime := world.Seconds(2*run.Check.PeriodSeconds + run.Check.TimeoutSeconds)
 	entry = v1alpha2.PreconditionStatus{Name: run.Check.Name, Digest: run.Digest}
 
-	if expiry := answer.Time.Add(lifetime); !g.in.HasPassed(expiry) {
-		g.out.WakeBy(expiry)
+	if expiry := answer.Time.Add(lifetime); !g.out.IsDue(expiry) {
 		entry.Shows = answer.Shows
 		entry.State = v1alpha2.CheckFailed
 		if answer.Yes {
@@ -93,9 +92,8 @@ func (g *State) readAnswer(run effect.CheckRun) (entry v1alpha2.PreconditionStat
 
 	// A new leader keeps the stored entry until it has asked, and may lose one answer too.
 	if stored := g.storedPrecondition(entry); stored != nil && answer.Time.IsZero() {
-		endOfGrace := g.in.WatchedSince.Add(lifetime)
-		g.out.WakeBy(endOfGrace)
-		if result.State == v1alpha2.CheckRunning || (stored.State == v1alpha2.CheckPassed && !g.in.HasPassed(endOfGrace)) {
+		graceIsOver := g.out.IsDue(g.in.WatchedSince.Add(lifetime))
+		if result.State == v1alpha2.CheckRunning || (stored.State == v1alpha2.CheckPassed && !graceIsOver) {
 			return *stored, time.Time{}
 		}
 	}

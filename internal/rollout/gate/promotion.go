@@ -90,10 +90,10 @@ func (g *State) newPromotion() *effect.SwitchRequest {
 	target := g.in.StoredRevision(cand.Digest).Status()
 	target.Color = cand.Color
 	target.TemplateHash = cand.TemplateHash
-	target.Irreversible = target.Irreversible || g.in.ServiceThatRollbackEmpties(g.serving.Active) != ""
+	target.Irreversible = target.Irreversible || g.in.ServiceThatRollbackEmpties(g.promoted.Active) != ""
 
 	// Who wrote it, and who approved it?
-	traced := g.in.TraceProvenance(cand, g.serving.Active)
+	traced := g.in.TraceProvenance(cand, g.promoted.Active)
 	target.Authors = slices.Clone(cand.Authors)
 	for _, contributor := range cand.Contributors {
 		target.CodeAuthors = append(target.CodeAuthors, contributor.Account)
@@ -125,7 +125,7 @@ func (g *State) newPromotion() *effect.SwitchRequest {
 // addRoutes gives the target of a promotion its Services. The switch also moves those that the spec no longer lists, unless their team
 // has Pods for them. They lose their protection only if the approved revision shows that, which a reinstated one may not.
 func (g *State) addRoutes(target *v1alpha2.RevisionStatus) {
-	active := g.serving.Active
+	active := g.promoted.Active
 	stillProtected := active.PromotedPorts()
 	for _, name := range g.in.StoredRevision(target.Digest).RemovedServices {
 		delete(stillProtected, name)
@@ -166,7 +166,7 @@ func approversOf(verdict approval.Verdict) []string {
 func (g *State) portsReplacedBy(wanted []v1alpha2.RoutedService) (replaced []v1alpha2.RoutedService) {
 	for i := range g.in.Services {
 		svc := &g.in.Services[i]
-		before := g.in.LostPorts(g.serving.Active, svc)
+		before := g.in.LostPorts(g.promoted.Active, svc)
 		if before == nil && world.PortsDiffer(wanted, svc) {
 			before = svc.Ports
 		}

@@ -7,7 +7,7 @@ import (
 	"github.com/countersign/countersign/api/v1alpha2"
 	"github.com/countersign/countersign/internal/rollout/candidate"
 	"github.com/countersign/countersign/internal/rollout/effect"
-	"github.com/countersign/countersign/internal/rollout/serving"
+	"github.com/countersign/countersign/internal/rollout/promoted"
 	"github.com/countersign/countersign/internal/rollout/traffic"
 	"github.com/countersign/countersign/internal/rollout/world"
 )
@@ -15,11 +15,11 @@ import (
 // IsClosedForPods reports whether the candidate starts after its approval, and must not run now. It ignores the
 // self-test, because a new leader has not run it yet. Otherwise, each restart of the operator would stop approved Pods. For the
 // same reason, it does not wait until that leader has reevaluated the preconditions.
-func IsClosedForPods(in *world.World, services traffic.State, active serving.State, cand candidate.State) bool {
+func IsClosedForPods(in *world.World, services traffic.State, revisions promoted.Revisions, cand candidate.State) bool {
 	if cand.Status == nil || !in.StartsAfterApproval() {
 		return false
 	}
-	g := CountVotes(in, services, active, cand)
+	g := CountVotes(in, services, revisions, cand)
 	return g.isClosedForRunningCode()
 }
 

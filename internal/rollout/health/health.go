@@ -9,7 +9,7 @@
 //	verdict := health.Decide(in, status, active, previous)
 //
 // Assess applies the rules a to d of docs/concepts/rollback-policy.md, and Decide the rules e to g.
-// Stage serving carries out the verdict, by rule h.
+// Package rollback carries out the verdict, by rule h.
 package health
 
 import (

@@ -12,7 +12,7 @@
 // An old leader could write an outdated template after a switch. So each switch writes its epoch to every workload,
 // and the late write fails, because it tests for the earlier epoch.
 //
-// Stage serving calls Watch and RemoveOthers, and scales and restarts these workloads like all others. Stage retention adds the writes.
+// The claim of the active color scales these workloads, and package restart treats them like all others. Stage retention adds the writes.
 package inplace
 
 import (
@@ -73,6 +73,17 @@ type State struct {
 // Output returns the writes, events and faults of the workloads.
 func (s *State) Output() effect.Output { return s.out }
 
+// FromStatus returns the state that the status has stored. It decides nothing.
+func FromStatus(in *world.World) State {
+	return State{Status: in.Release.Status.InPlaceWorkloads, FormerReplicas: in.Release.Status.FormerReplicas}
+}
+
+// FillStatus sets the fields of the status that this package owns.
+func (s *State) FillStatus(status *v1alpha2.ReleaseStatus) {
+	status.InPlaceWorkloads = s.Status
+	status.FormerReplicas = s.FormerReplicas
+}
+
 // InstanceOf returns the Deployment or CronJob of an in-place workload.
 func InstanceOf(in *world.World, workload *v1alpha2.Workload) *world.Instance {
 	return in.Instance(workload.Slot(""))
@@ -93,16 +104,16 @@ func (s *State) HasActiveContent(slot v1alpha2.Slot) bool {
 	return statusOf(s.Status, slot).Written != ""
 }
 
-// Watch compares the workloads with the active revision.
-func Watch(in *world.World, active *v1alpha2.ActiveStatus, previous *v1alpha2.PreviousStatus) State {
+// Watch compares the workloads with the active revision. previous is the target of an automatic rollback, or nil.
+func Watch(in *world.World, active *v1alpha2.ActiveStatus, previous *v1alpha2.RevisionStatus) State {
 	s := State{in: in, out: effect.NewOutput(in), active: active, FormerReplicas: maps.Clone(in.Release.Status.FormerReplicas)}
 	if active == nil {
 		s.keepInitialCronJobs()
 		return s
 	}
 	if previous != nil {
-		s.previousContent = in.ContentOf(&previous.RevisionStatus)
-		s.rememberSizesOfRemoved(in.EnvironmentOf(&previous.RevisionStatus))
+		s.previousContent = in.ContentOf(previous)
+		s.rememberSizesOfRemoved(in.EnvironmentOf(previous))
 	}
 	s.activeContent = in.ContentOf(&active.RevisionStatus)
 	switch {
@@ -151,8 +162,7 @@ func RemoveOthers(s State, kept, formerBackends []v1alpha2.Slot, last *v1alpha2.
 			if last != nil && last.SettleTime != nil {
 				drainedAt = last.SettleTime.Add(drainDelay)
 			}
-			s.out.WakeBy(drainedAt)
-			mayHaveTraffic = !s.in.HasPassed(drainedAt)
+			mayHaveTraffic = !s.out.IsDue(drainedAt)
 		}
 		s.remove(object, mayHaveTraffic)
 	}

@@ -42,11 +42,7 @@ func (s *State) isBeingRestored(workload *v1alpha2.Workload, status v1alpha2.InP
 	}
 	deadline := s.active.StartTime.Add(world.Seconds(s.active.ProgressDeadlineSeconds))
 	isAvailable := status.UpToDate && status.AvailableReplicas >= status.Replicas
-	if isAvailable || s.in.HasPassed(deadline) {
-		return false
-	}
-	s.out.WakeBy(deadline)
-	return true
+	return !isAvailable && !s.out.IsDue(deadline)
 }
 
 // forgetUnneededSizes drops the size of a workload that has finished its return, or that no stored revision has. s.Status begins

@@ -18,15 +18,16 @@ func TestABudgetKeepsThePodsOfOthers(t *testing.T) {
 		p.Release.Finalizers = []string{v1alpha2.Finalizer}
 		p.RevisionOfDeletedRelease.Digest = p.Status.Active.Digest
 	})
+	narrow := func(s *State) { s.narrowBudgets(s.candidate.Adoption.Status) }
 	for name, c := range map[string]struct {
 		given func(*Case)
 		step  func(*State)
 		want  string
 	}{
 		"only adopted Pods have the hash": {
-			func(p *Case) { p.ExclusiveHashes = []string{"abc"} }, (*State).narrowBudgets, "shop-green pod-template-hash=abc",
+			func(p *Case) { p.ExclusiveHashes = []string{"abc"} }, narrow, "shop-green pod-template-hash=abc",
 		},
-		"other Pods have it too": {AsIs, (*State).narrowBudgets, "shop-green"},
+		"other Pods have it too": {AsIs, narrow, "shop-green"},
 		"the Release is deleted": {deleted, (*State).cleanUp, ""},
 	} {
 		p := Stable()

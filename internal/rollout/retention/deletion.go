@@ -17,7 +17,7 @@ import (
 	"github.com/countersign/countersign/internal/rollout/apply"
 	"github.com/countersign/countersign/internal/rollout/candidate"
 	"github.com/countersign/countersign/internal/rollout/effect"
-	"github.com/countersign/countersign/internal/rollout/serving"
+	"github.com/countersign/countersign/internal/rollout/promoted"
 	"github.com/countersign/countersign/internal/rollout/traffic"
 	"github.com/countersign/countersign/internal/rollout/world"
 	"github.com/countersign/countersign/internal/workload/application"
@@ -39,8 +39,8 @@ import (
 //	the copies and ControllerRevision of blue  get the workloads that use them as their owners
 //	those of the previous revision             get shop-blue as their owner, so a Release that returns can roll back
 //	shop-green, shop-preview, the Jobs         are deleted
-func PlanDeletion(in *world.World, services traffic.State, active serving.State, cand candidate.State) State {
-	u := newState(in, services, active, cand)
+func PlanDeletion(in *world.World, services traffic.State, revisions promoted.Revisions, cand candidate.State) State {
+	u := newState(in, services, revisions, cand)
 	u.cleanUp()
 	return u
 }
@@ -89,7 +89,7 @@ func (u *State) cleanUp() {
 	staying, protectedDeployments := u.leaveInstances(protected)
 	u.leaveCopies(staying, protectedDeployments, protected)
 	for _, source := range u.in.FormerSources {
-		orphan := effect.NewOrphanSource(source, source.MayResume(u.serving.Active))
+		orphan := effect.NewOrphanSource(source, source.MayResume(u.promoted.Active))
 		orphan.IsDeleted = true
 		u.out.Do(orphan)
 	}
@@ -116,24 +116,22 @@ func (u *State) leaveBudgets() {
 // awaitsWorkInProgress reports whether two colors still get traffic, a pre-promotion Job runs, an uninstallation can continue, or the
 // ReleaseIndex lacks the pending reviews. It also requests what ends that wait.
 func (u *State) awaitsWorkInProgress() bool {
-	if u.serving.Active != nil && u.traffic.IsOverlapping() { // the Services must not keep selecting both colors
+	if u.promoted.Active != nil && u.traffic.IsOverlapping() { // the Services must not keep selecting both colors
 		u.SwitchRequest = &effect.SwitchRequest{
 			Reason:  v1alpha2.SwitchEndOverlap,
-			To:      u.serving.Active.RevisionStatus,
+			To:      u.promoted.Active.RevisionStatus,
 			Message: "The Release was deleted",
 		}
 		return true
 	}
-	if until := u.traffic.DrainedTime(); !u.in.HasPassed(until) {
-		u.out.WakeBy(until)
+	if !u.out.IsDue(u.traffic.DrainedTime()) {
 		return true
 	}
 	if u.candidate.UnfinishedJob("") != nil { // it needs its copies of ConfigMaps and Secrets
 		u.deleteJobs()
 		return true
 	}
-	if until := u.endOfUninstall(); !u.in.HasPassed(until) {
-		u.out.WakeBy(until)
+	if !u.out.IsDue(u.endOfUninstall()) {
 		return true
 	}
 	if u.awaitsCopyOfReviews() {
@@ -164,11 +162,11 @@ func (u *State) isLeftByItsTool(svc *world.Service) bool {
 // wasShownToApprovers reports whether a promotion has listed or removed a Service, even if it was rolled back.
 func (u *State) wasShownToApprovers(svc *world.Service) bool {
 	status := &u.in.Release.Status
-	promoted := status.PromotedRevisions()
+	revisions := status.PromotedRevisions()
 	if status.RolledBack != nil {
-		promoted = append(promoted, &status.RolledBack.RevisionStatus)
+		revisions = append(revisions, &status.RolledBack.RevisionStatus)
 	}
-	return slices.ContainsFunc(promoted, func(content *v1alpha2.RevisionStatus) bool {
+	return slices.ContainsFunc(revisions, func(content *v1alpha2.RevisionStatus) bool {
 		stored := cmp.Or(u.in.StoredRevision(content.Digest), &revision.Stored{})
 		return v1alpha2.HasService(stored.Spec.Services, svc.Name) || slices.Contains(content.RemovedServices, svc.Name)
 	})
@@ -183,13 +181,13 @@ func (u *State) applicationHasEnded() bool {
 	ownerDeletedService := false
 	for i := range u.in.Services {
 		svc := &u.in.Services[i]
-		isUnknownToTool := svc.Marks.Tool == application.Flux || u.in.IsLeftOver(u.serving.Active, svc)
+		isUnknownToTool := svc.Marks.Tool == application.Flux || u.in.IsLeftOver(u.promoted.Active, svc)
 		wasKept := isUnknownToTool && len(svc.Marks.Added) > 0
 		if svc.Exists && !wasKept {
 			return false
 		}
 		// A rollback also reserves the name of a Service that a tenant was allowed to delete, but does not route it.
-		wasProtected := u.serving.Active.Routes(svc.Name) && u.in.WasPromoted(u.serving.Active, svc)
+		wasProtected := u.promoted.Active.Routes(svc.Name) && u.in.WasPromoted(u.promoted.Active, svc)
 		ownerDeletedService = ownerDeletedService || (!svc.Exists && wasProtected)
 	}
 	return ownerDeletedService
@@ -207,7 +205,7 @@ func (u *State) awaitsVerification(staying []*world.Instance) bool {
 
 // hasNoServices reports whether the application never had a Service that could keep it running.
 func (u *State) hasNoServices() bool {
-	if active := u.serving.Active; active != nil {
+	if active := u.promoted.Active; active != nil {
 		return len(active.Services) == 0 && len(active.PortHashes) == 0
 	}
 	return len(u.in.Services) == 0
@@ -236,8 +234,8 @@ func (u *State) deleteHooksIfUninstalled() {
 func (u *State) leaveProtectedService(svc *world.Service) {
 	var removed []string
 	switch pending := u.in.Release.Status.Switch; {
-	case u.serving.Active != nil:
-		removed = u.serving.Active.RemovedServices
+	case u.promoted.Active != nil:
+		removed = u.promoted.Active.RemovedServices
 	case pending != nil && pending.Reason == v1alpha2.SwitchRestore:
 		removed = pending.To.RemovedServices
 	}
@@ -258,7 +256,7 @@ func (u *State) staysProtected() bool {
 	if u.hasNoServices() {
 		return true
 	}
-	wasPromoted := u.serving.Active != nil || u.in.Restore != nil || u.in.RevisionOfDeletedRelease.Digest != ""
+	wasPromoted := u.promoted.Active != nil || u.in.Restore != nil || u.in.RevisionOfDeletedRelease.Digest != ""
 	return wasPromoted && slices.ContainsFunc(u.in.Services, u.isRouted)
 }
 
@@ -269,13 +267,13 @@ func (u *State) isRouted(svc world.Service) bool {
 
 // belongsToApplication reports whether a Service is routed, or people have approved it with the revision that keeps running.
 func (u *State) belongsToApplication(svc *world.Service) bool {
-	return u.isRouted(*svc) || u.in.WasPromoted(u.serving.Active, svc)
+	return u.isRouted(*svc) || u.in.WasPromoted(u.promoted.Active, svc)
 }
 
 // The ReleaseIndex keeps the active revision of a deleted Release, and copies it from the status. awaitsReleaseIndex reports whether
 // a Service of that revision needs the Release to stay, because the ReleaseIndex does not have the revision yet.
 func (u *State) awaitsReleaseIndex(svc *world.Service) bool {
-	active := u.serving.Active
+	active := u.promoted.Active
 	if !u.isRouted(*svc) || !active.Routes(svc.Name) {
 		return false
 	}
@@ -291,20 +289,17 @@ func (u *State) awaitsCopyOfReviews() bool {
 
 // rollbackTarget returns the revision to which the Release can roll back if it returns. Without one, the result is empty.
 func (u *State) rollbackTarget() v1alpha2.RevisionStatus {
-	if u.serving.Active == nil {
-		return v1alpha2.RevisionStatus{}
-	}
-	return ptr.Deref(u.serving.Active.RedeployableRevision(u.serving.Previous), v1alpha2.RevisionStatus{})
+	return ptr.Deref(u.promoted.Redeployable(), v1alpha2.RevisionStatus{})
 }
 
 // resumeIfStopped scales up a failed Deployment that was stopped for a rollback, because nothing may scale it without its Release.
 func (u *State) resumeIfStopped(instance *world.Instance) {
-	active := u.serving.Active
+	active := u.promoted.Active
 	if active == nil || instance.Slot.Color != active.Color {
 		return
 	}
 	if replicas := world.SizeBeforeStop(active, instance); replicas != instance.Replicas {
-		u.out.Scale(instance, replicas, "the Release was deleted, so no rollback follows")
+		u.out.Do(effect.NewScale(instance, replicas, "the Release was deleted, so no rollback follows"))
 	}
 }
 
@@ -347,13 +342,13 @@ func (u *State) reportKeptInstance(instance *world.Instance, owner effect.Ref, p
 // with the same name.
 func (u *State) isPromoted(instance *world.Instance) bool {
 	color := u.in.RevisionOfDeletedRelease.Color
-	if u.serving.Active != nil {
-		color = u.serving.Active.Color
+	if u.promoted.Active != nil {
+		color = u.promoted.Active.Color
 	} else if u.in.Restore != nil {
 		color = u.in.Restore.Color
 	}
 	if !instance.Slot.IsInPlace() {
-		isStray := u.serving.Active != nil && !u.in.HasSlot(&u.serving.Active.RevisionStatus, instance.Slot)
+		isStray := u.promoted.Active != nil && !u.in.HasSlot(&u.promoted.Active.RevisionStatus, instance.Slot)
 		return instance.Slot.Color == color && !isStray
 	}
 	isOfCandidate := u.candidate.Status != nil && u.in.StartedEarly(instance.Slot)
@@ -364,7 +359,7 @@ func (u *State) isPromoted(instance *world.Instance) bool {
 // application, or as long as its source if there are no Services. Any other instance stays only if a switch has given it traffic.
 func (u *State) ownersAfterDeletion(instance *world.Instance) (owners []effect.Ref) {
 	isPromoted := u.isPromoted(instance)
-	active := u.serving.Active
+	active := u.promoted.Active
 	for _, svc := range slices.Concat(u.in.Services, u.in.OrphanedServices) {
 		selectsAnotherWorkload := svc.Workload != "" && svc.Workload != instance.Slot.Workload && !isPromoted
 		reachesColor := instance.Slot.Color != "" && u.in.ServiceReaches(&svc, instance.Slot.Color) && !selectsAnotherWorkload
@@ -405,7 +400,7 @@ func (u *State) usersOf(config v1alpha2.ConfigRef, staying []*world.Instance) []
 // leaveCopies gives each copy to the staying instances that use it. The active revision can have more copies, for
 // example for its checks. Those and the copies of the previous revision go to the protected Deployments. It deletes the others.
 func (u *State) leaveCopies(staying []*world.Instance, protectedDeployments []effect.Ref, protected bool) {
-	active := u.serving.Active
+	active := u.promoted.Active
 	for _, have := range u.in.Copies {
 		owners := u.usersOf(have.ConfigRef, staying)
 		isThisCopy := func(c v1alpha2.ConfigSnapshot) bool { return c.Copy == have.Name }
@@ -428,7 +423,7 @@ func (u *State) leaveCopies(staying []*world.Instance, protectedDeployments []ef
 // Deployments that stay. A new Release with the same name finds them there. It deletes the others.
 // A Release without an active revision has only those that an earlier Release has left, so all stay.
 func (u *State) leaveRevisions(owners []effect.Ref) {
-	active := u.serving.Active
+	active := u.promoted.Active
 	sw := u.traffic.SwitchInFlight()
 	for _, object := range u.in.Revisions {
 		ref := effect.Ref{Kind: effect.ControllerRevision, Name: object.Name, UID: object.UID}

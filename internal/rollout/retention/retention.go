@@ -21,9 +21,11 @@ import (
 	"github.com/countersign/countersign/internal/revision"
 	"github.com/countersign/countersign/internal/revision/configcopy"
 	"github.com/countersign/countersign/internal/rollout/candidate"
+	"github.com/countersign/countersign/internal/rollout/colors"
 	"github.com/countersign/countersign/internal/rollout/effect"
 	"github.com/countersign/countersign/internal/rollout/gate"
-	"github.com/countersign/countersign/internal/rollout/serving"
+	"github.com/countersign/countersign/internal/rollout/inplace"
+	"github.com/countersign/countersign/internal/rollout/promoted"
 	"github.com/countersign/countersign/internal/rollout/traffic"
 	"github.com/countersign/countersign/internal/rollout/world"
 	"github.com/countersign/countersign/internal/workload/budget"
@@ -55,11 +57,11 @@ type State struct {
 
 	// These are the results of the earlier stages.
 	traffic   traffic.State
-	serving   serving.State
+	promoted  promoted.Revisions
 	candidate candidate.State
 }
 
-func newState(in *world.World, services traffic.State, active serving.State, cand candidate.State) State {
+func newState(in *world.World, services traffic.State, revisions promoted.Revisions, cand candidate.State) State {
 	return State{
 		in:                 in,
 		out:                effect.NewOutput(in),
@@ -70,7 +72,7 @@ func newState(in *world.World, services traffic.State, active serving.State, can
 		injectedConfig:     in.Release.Status.InjectedConfig,
 		setbacks:           in.Release.Status.Setbacks,
 		traffic:            services,
-		serving:            active,
+		promoted:           revisions,
 		candidate:          cand,
 	}
 }
@@ -89,13 +91,11 @@ func (u *State) FillStatus(status *v1alpha2.ReleaseStatus) {
 }
 
 // Plan restores what the revisions in the new status need, and deletes what none of them needs.
-func Plan(in *world.World, services traffic.State, active serving.State, cand candidate.State, votes gate.State) State {
-	u := newState(in, services, active, cand)
-	var status v1alpha2.ReleaseStatus
-	services.FillStatus(&status)
-	active.FillStatus(&status)
-	cand.FillStatus(&status)
-	votes.FillStatus(&status)
+func Plan(
+	in *world.World, status v1alpha2.ReleaseStatus,
+	services traffic.State, revisions promoted.Revisions, inPlace inplace.State, cand candidate.State, votes gate.State,
+) State {
+	u := newState(in, services, revisions, cand)
 
 	if u.in.DeniedWrite != "" {
 		u.out.Alarm(v1alpha2.ReasonWriteDenied, "The API server rejects a write by the operator").Advise("%s", u.in.DeniedWrite)
@@ -107,7 +107,7 @@ func Plan(in *world.World, services traffic.State, active serving.State, cand ca
 	}
 	u.warnOfPrunedObjects(&status)
 	u.warnOfDroppedServices()
-	u.narrowBudgets()
+	u.narrowBudgets(status.Adopted)
 	u.inheritMetadata()
 	u.endDeferrals()
 	u.rotateSecrets()
@@ -117,13 +117,13 @@ func Plan(in *world.World, services traffic.State, active serving.State, cand ca
 
 	// Delete what no revision needs.
 	u.unrouteDrainingPods()
-	u.deleteOutdatedPods()
+	u.deleteOutdatedPods(revisions.Unmodified(in, inPlace))
 	u.deleteUnusedCopies(&status)
 	u.deleteJobs()
 	u.deleteRevisions(status.Digests()...)
 	u.freeSlotsIfScarce(&status, votes.BreakGlass)
 
-	u.addInPlaceUpdates()
+	u.addInPlaceUpdates(inPlace.Output())
 	for _, autoscaler := range u.in.Autoscalers {
 		u.warnOfAutoscaler(autoscaler)
 	}
@@ -136,18 +136,18 @@ func Plan(in *world.World, services traffic.State, active serving.State, cand ca
 }
 
 // narrowBudgets makes the PodDisruptionBudgets of the application count only the Pods that serve.
-func (u *State) narrowBudgets() {
+func (u *State) narrowBudgets(adoption *v1alpha2.AdoptedStatus) {
 	var idle []v1alpha2.Color
 	var idleReplicaSets []string
 	switch {
-	case u.serving.Active != nil:
-		idle = []v1alpha2.Color{u.serving.Active.Color.Other()}
-		for _, adopted := range cmp.Or(u.serving.Adoption.Status, &v1alpha2.AdoptedStatus{}).Deployments {
-			if slices.Contains(u.in.ExclusiveHashes, adopted.PodTemplateHash) && world.HasPromoted(u.serving.Active, adopted.Name) {
+	case u.promoted.Active != nil:
+		idle = []v1alpha2.Color{u.promoted.Active.Color.Other()}
+		for _, adopted := range cmp.Or(adoption, &v1alpha2.AdoptedStatus{}).Deployments {
+			if slices.Contains(u.in.ExclusiveHashes, adopted.PodTemplateHash) && world.HasPromoted(u.promoted.Active, adopted.Name) {
 				idleReplicaSets = append(idleReplicaSets, adopted.PodTemplateHash)
 			}
 		}
-	case u.serving.Adoption.Serves():
+	case u.candidate.Adoption.Serves():
 		idle = []v1alpha2.Color{v1alpha2.Blue, v1alpha2.Green}
 	}
 	wanted := budget.IdleValue(u.in.Release.Name, idle, idleReplicaSets...)
@@ -194,17 +194,20 @@ func (u *State) warnOfAutoscaler(hpa world.Autoscaler) {
 
 // deleteOutdatedPods deletes Pods of the active and the previous revision that run something else. They were modified or
 // created while an admission policy was missing. It also deletes the Pods for which the candidate would wait in vain.
-func (u *State) deleteOutdatedPods() {
-	for _, deployment := range u.serving.IntactInstances() {
+func (u *State) deleteOutdatedPods(unmodified world.Environment) {
+	if u.promoted.HasUnmodifiedStandby(u.in) {
+		unmodified = append(unmodified, u.in.EnvironmentOf(&u.promoted.Previous.RevisionStatus)...)
+	}
+	for _, deployment := range unmodified {
 		u.deleteOutdatedPod(deployment)
 	}
 
-	if u.serving.RedeployingPrevious {
+	if u.promoted.TargetIsRedeploying {
 		for _, deployment := range u.in.InColors(u.candidate.IdleColor()) {
 			u.deleteOutdatedPod(deployment)
 		}
 	}
-	if u.serving.Previous != nil || !u.candidate.MayChangeIdleColor() {
+	if u.promoted.Previous != nil || !u.candidate.MayChangeIdleColor() {
 		return
 	}
 	cand := u.candidate.Status
@@ -258,10 +261,10 @@ func (u *State) deleteOutdatedPod(deployment *world.Instance) {
 
 // runningRevisions returns the active and the previous revision, as far as they exist.
 func (u *State) runningRevisions() (revisions []v1alpha2.RevisionStatus) {
-	if active := u.serving.Active; active != nil {
+	if active := u.promoted.Active; active != nil {
 		revisions = append(revisions, active.RevisionStatus)
 	}
-	if previous := u.serving.Previous; previous != nil {
+	if previous := u.promoted.Previous; previous != nil {
 		revisions = append(revisions, previous.RevisionStatus)
 	}
 	return revisions
@@ -271,25 +274,18 @@ func (u *State) runningRevisions() (revisions []v1alpha2.RevisionStatus) {
 // original has changed.
 func (u *State) restoreCopies(content v1alpha2.RevisionStatus) {
 	for _, want := range content.Config {
-		have := u.in.CopyOf(want)
-		isUnread := have != nil && have.Unread
-		isOnlyMarkedUnused := have != nil && have.Unused && have.Hash == want.Hash
-		nameIsTaken := have != nil && have.Foreign
-		originalIsUnchanged := slices.Contains(u.in.Config.Wanted, want)
-
-		switch {
-		case u.in.CopyIsUsable(want) || isUnread:
-			continue
-		case isOnlyMarkedUnused:
+		switch have := u.in.CopyOf(want); {
+		case u.in.CopyIsUsable(want) || (have != nil && have.Unread):
+		case have != nil && have.Unused && have.Hash == want.Hash:
 			u.out.EnsureConfigCopies([]v1alpha2.ConfigSnapshot{want})
-		case originalIsUnchanged && !nameIsTaken:
+		case !colors.HasLostSnapshot(u.in, []v1alpha2.ConfigSnapshot{want}):
 			u.out.EnsureConfigCopies([]v1alpha2.ConfigSnapshot{want})
 			u.out.RecordWarningEvent(effect.EventConfigRestored, fmt.Sprintf(
 				"%s %s, the snapshot of %s for %s, was modified or deleted. The operator restores it",
 				want.Kind, want.Copy, want.Name, content.Color))
 		default:
 			harm := "a rollback to it can fail. Restore the original"
-			isActive := u.serving.Active != nil && u.serving.Active.Color == content.Color
+			isActive := u.promoted.Active != nil && u.promoted.Active.Color == content.Color
 			if isActive {
 				harm = "new Pods cannot start. Promote a new revision, or restore the original"
 			}
@@ -297,7 +293,7 @@ func (u *State) restoreCopies(content v1alpha2.RevisionStatus) {
 				"%s %s, the snapshot of %s for %s, was modified or deleted", want.Kind, want.Copy, want.Name, content.Color).
 				Advise("The original has changed too, so %s", harm)
 			// If only the name is taken, the candidate's blocker has the better advice.
-			if isActive && !originalIsUnchanged && u.LostActiveCopy == nil {
+			if isActive && !slices.Contains(u.in.Config.Wanted, want) && u.LostActiveCopy == nil {
 				u.LostActiveCopy = alarm
 			}
 		}
@@ -350,13 +346,13 @@ func (u *State) keepsJob(job world.Job) bool {
 		return u.candidate.NeedsPinJob(job.Name)
 	}
 
-	check := cmp.Or(u.candidate.Checks.OfJob(job), u.serving.Checks.OfJob(job))
+	check := cmp.Or(u.candidate.Checks.OfJob(job), u.promoted.Checks.OfJob(job))
 	if job.SidecarStillRuns && job.Succeeded && (check == nil || check.State == v1alpha2.CheckPassed) {
 		return false // Kubernetes would let it run until its deadline, and then call it failed
 	}
 
-	if active := u.serving.Active; active != nil && active.Digest == job.Digest {
-		observationNeedsIt := u.serving.IsObserving() && u.serving.Checks.OfJob(job) != nil && check.State != v1alpha2.CheckFailed
+	if active := u.promoted.Active; active != nil && active.Digest == job.Digest {
+		observationNeedsIt := u.promoted.IsObserving() && u.promoted.Checks.OfJob(job) != nil && check.State != v1alpha2.CheckFailed
 		return job.Done || observationNeedsIt
 	}
 	if rolledBack := u.candidate.RolledBack; rolledBack != nil && rolledBack.Digest == job.Digest && job.TestFailed {
@@ -384,7 +380,7 @@ func (u *State) deleteRevisions(keep ...string) {
 		isKept := slices.ContainsFunc(keep, func(digest string) bool {
 			return object.Name == revision.ObjectName(u.in.Release.Name, digest)
 		})
-		restoreMayNeedIt := (object.Restored || hasInstanceFromBackup) && u.serving.Active == nil
+		restoreMayNeedIt := (object.Restored || hasInstanceFromBackup) && u.promoted.Active == nil
 		isNeeded := isKept || restoreMayNeedIt
 		if object.Invalid || !isNeeded {
 			u.out.Delete(effect.ControllerRevision, object.Name, object.UID,
@@ -395,8 +391,7 @@ func (u *State) deleteRevisions(keep ...string) {
 
 // addInPlaceUpdates adds what package inplace has decided. Those writes wait until a switch has
 // patched its Services, so that no switch waits for them.
-func (u *State) addInPlaceUpdates() {
-	updates := u.serving.InPlace.Output()
+func (u *State) addInPlaceUpdates(updates effect.Output) {
 	if u.traffic.PatchingSwitch() == nil {
 		u.out.Actions = append(u.out.Actions, updates.Actions...)
 	}

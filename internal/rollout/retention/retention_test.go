@@ -12,8 +12,9 @@ import (
 	"github.com/countersign/countersign/api/v1alpha2"
 	"github.com/countersign/countersign/internal/rollout/candidate"
 	"github.com/countersign/countersign/internal/rollout/effect"
+	"github.com/countersign/countersign/internal/rollout/inplace"
 	. "github.com/countersign/countersign/internal/rollout/internal/stagetest"
-	"github.com/countersign/countersign/internal/rollout/serving"
+	"github.com/countersign/countersign/internal/rollout/promoted"
 	"github.com/countersign/countersign/internal/rollout/traffic"
 	"github.com/countersign/countersign/internal/rollout/world"
 	"github.com/countersign/countersign/internal/workload/hook"
@@ -119,7 +120,7 @@ func TestCleaningUpAReleaseThatLeavesForGood(t *testing.T) {
 }
 
 func TestDeletingAPodThatRunsSomethingElse(t *testing.T) {
-	step := func(_ *Case, s *State) { s.deleteOutdatedPods() }
+	step := func(_ *Case, s *State) { s.deleteOutdatedPods(s.promoted.Unmodified(s.in, inplace.FromStatus(s.in))) }
 	tables.Step(t, All(WithPrevious, OtherPodInGreen), step, []Row{
 		{"all Pods are ready", AsIs, "DeletePod, event PodDeleted"},
 		{"another Pod is not ready", func(p *Case) { p.Green.Ready = 2 }, NoEffect},
@@ -165,10 +166,10 @@ func TestDeletingStoredRevisions(t *testing.T) {
 var tables = Tables[*State](func(p *Case) *State {
 	flow := traffic.FromStatus(p.World)
 	if flow.CompletedSwitch = p.Landed; p.Move != nil {
-		flow = traffic.ManageServices(flow, effect.Routes{Active: p.Status.Active}, p.Move)
+		flow = traffic.RequestSwitch(flow, p.Move)
 	}
-	active := serving.FromStatus(p.World, flow)
-	active.RedeployingPrevious = p.Restoring
+	active := promoted.Load(p.World)
+	active.TargetIsRedeploying = p.Restoring
 	cand := candidate.FromStatus(p.World, flow, active)
 	cand.Checks = p.PrePromotion
 	u := newState(p.World, flow, active, cand)
@@ -226,7 +227,7 @@ func TestARemovedServiceStaysDeletableWithoutItsRelease(t *testing.T) {
 		in := &world.World{}
 		in.Release.Status.Switch = tc.pending
 		u := State{in: in, out: effect.NewOutput(in)}
-		u.serving.Active = tc.active
+		u.promoted.Active = tc.active
 		u.leaveProtectedService(&world.Service{Name: "api"})
 		if got := u.out.Actions; (len(got) == 1) != tc.wantLabel {
 			t.Errorf("%s: the actions are %v", name, got)
@@ -254,7 +255,7 @@ func TestCandidateDoesNotWaitForALostNode(t *testing.T) {
 			pod.Terminating, pod.DeletionTime, pod.GracePeriod = true, Ago(secondsAgo).Time, grace*time.Second
 		}
 	}
-	tables.Step(t, All(WithCandidate, OtherPodInGreen), func(_ *Case, s *State) { s.deleteOutdatedPods() }, []Row{
+	tables.Step(t, All(WithCandidate, OtherPodInGreen), func(_ *Case, s *State) { s.deleteOutdatedPods(s.promoted.Unmodified(s.in, inplace.FromStatus(s.in))) }, []Row{
 		{"the Pod still runs", AsIs, NoEffect},
 		{"Kubernetes has missed its node", func(p *Case) { p.Green.Pods[0].OnLostNode = true }, "DeletePod"},
 		{"the Services do not select it, however long it terminates", deleted(600, 30), NoEffect},

@@ -26,7 +26,7 @@ func (u *State) rotateSecrets() {
 		}
 		original := secrets.Originals[secret.Name]
 		u.out.Do(effect.RotateSecret{ConfigSnapshot: secret, From: original.Hash, Keys: rotatedKeys})
-		if active := u.serving.Active; active != nil && slices.Contains(active.Config, secret) {
+		if active := u.promoted.Active; active != nil && slices.Contains(active.Config, secret) {
 			u.out.RecordEvent(effect.EventSecretRotated, fmt.Sprintf(
 				"%s rotated Secret %s. The operator passes the new values to the active Pods: %s",
 				original.Values[rotatedKeys[0]].Writer, secret.Name, text.Clip(strings.Join(rotatedKeys, ", "), 256)))
@@ -38,12 +38,12 @@ func (u *State) rotateSecrets() {
 // would send traffic to Pods that have read an expired value. It comes after rotateSecrets, so the new Pods get the new values.
 func (u *State) restartIdleColorIfRequested() {
 	color := u.candidate.IdleColor()
-	if u.traffic.IsSwitching() || u.traffic.CanReach(color) || u.serving.RedeployingPrevious {
+	if u.traffic.IsSwitching() || u.traffic.CanReach(color) || u.promoted.TargetIsRedeploying {
 		return
 	}
 
-	previous := u.serving.Previous
-	runsPrevious := previous != nil && previous.Color == color && u.in.EnvironmentIsUnchanged(previous.RevisionStatus)
+	previous := u.promoted.Previous
+	runsPrevious := u.promoted.HasUnmodifiedStandby(u.in) && previous.Color == color
 	cand := u.candidate.Status
 	runsCandidate := u.candidate.MayContinue() && cand.Color == color && candidate.IsDeployed(cand, u.in.NewestEnvironment(color))
 	if !runsPrevious && !runsCandidate {
@@ -64,11 +64,11 @@ func (u *State) restartIdleColorIfRequested() {
 // warnOfOutdatedSecrets warns of Secrets that are outdated in the active revision, and lists them in the status.
 func (u *State) warnOfOutdatedSecrets() {
 	u.outdatedSecrets = nil
-	if u.serving.Active == nil {
+	if u.promoted.Active == nil {
 		return
 	}
 	secrets := u.in.Secrets
-	for _, secret := range u.serving.Active.Config {
+	for _, secret := range u.promoted.Active.Config {
 		// helm rollback leaves the hooks of the version that it has undone.
 		isHook := u.in.IsHook(secret.Original())
 		if !secrets.Outdated(secret) || (isHook && u.candidate.Status == nil) {

@@ -26,8 +26,7 @@ func (u *State) orphanServiceIfSafe(svc *world.Service) bool {
 	case !svc.SelectorIsWithheld():
 	case !u.mayRunUnapprovedPods(v1alpha2.Blue) && !u.mayRunUnapprovedPods(v1alpha2.Green):
 		orphan.Restore = svc.Manifest.Selector
-	case !u.in.HasPassed(deadline):
-		u.out.WakeBy(deadline)
+	case !u.out.IsDue(deadline):
 		return false
 	}
 	u.out.Do(orphan)
@@ -36,7 +35,7 @@ func (u *State) orphanServiceIfSafe(svc *world.Service) bool {
 
 // mayRunUnapprovedPods reports whether a color other than the active one has a Pod that can get traffic, or can start one.
 func (u *State) mayRunUnapprovedPods(color v1alpha2.Color) bool {
-	isActiveColor := u.serving.Active != nil && u.serving.Active.Color == color
+	isActiveColor := u.promoted.Active != nil && u.promoted.Active.Color == color
 	canGetTraffic := func(pod world.Pod) bool { return !pod.Ended && (pod.Ready || !pod.Terminating) }
 	return !isActiveColor && u.in.InColors(color).Any(func(d *world.Instance) bool {
 		return !d.Foreign && (d.Exists || slices.ContainsFunc(d.Pods, canGetTraffic))

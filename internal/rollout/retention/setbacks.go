@@ -14,6 +14,7 @@ import (
 	"github.com/countersign/countersign/internal/revision"
 	"github.com/countersign/countersign/internal/revision/imageref"
 	"github.com/countersign/countersign/internal/rollout/internal/text"
+	"github.com/countersign/countersign/internal/rollout/observation"
 	"github.com/countersign/countersign/internal/rollout/world"
 )
 
@@ -56,7 +57,7 @@ func (u *State) listSetbacks() {
 
 // isOvercome compares numbers, because a rollback's target also passes an observation, but is older than the setback.
 func (u *State) isOvercome(setback v1alpha2.Setback) bool {
-	return u.serving.ActiveHasPassed() && setback.RevisionNumber <= u.serving.Active.RevisionNumber
+	return observation.HasPassed(u.promoted.Active) && setback.RevisionNumber <= u.promoted.Active.RevisionNumber
 }
 
 // restoreSetbacks keeps an author from clearing the list by deleting and recreating the Release, which restarts the revision numbers.
@@ -77,7 +78,7 @@ func (u *State) recordRollback() {
 		return
 	}
 	failed := revisionOf(u.candidate.Status) // The rollback can interrupt its promotion.
-	if replaced := u.serving.RolledBackRevision; replaced != nil {
+	if replaced := u.promoted.RolledBack; replaced != nil {
 		failed = &replaced.RevisionStatus
 	}
 	if failed == nil {

@@ -47,7 +47,7 @@ func (u *State) listUnmanagedWorkloads() {
 		workloads = slices.DeleteFunc(workloads, func(workload v1alpha2.UnmanagedWorkloadStatus) bool { return workload.Hash == "" })
 		for i := range workloads {
 			if state := workloads[i].State; state == v1alpha2.WorkloadChanged || state == v1alpha2.WorkloadAdded {
-				workloads[i].ChangedWith = u.serving.Active.Digest
+				workloads[i].ChangedWith = u.promoted.Active.Digest
 			}
 			workloads[i].State = v1alpha2.WorkloadUnchanged
 			workloads[i].PromotedHash = workloads[i].Hash
@@ -137,7 +137,7 @@ func (u *State) compareWithLastPromotion(stored []v1alpha2.UnmanagedWorkloadStat
 			workload.State = v1alpha2.WorkloadUnchanged
 		case workload.PromotedHash != "":
 			workload.State = v1alpha2.WorkloadChanged
-		case u.serving.Active != nil && found.CreationTime.After(u.serving.Active.StartTime.Time):
+		case u.promoted.Active != nil && found.CreationTime.After(u.promoted.Active.StartTime.Time):
 			workload.State = v1alpha2.WorkloadAdded
 		}
 		workloads = append(workloads, workload)
@@ -171,7 +171,7 @@ func (u *State) compareWithLastPromotion(stored []v1alpha2.UnmanagedWorkloadStat
 func (u *State) hooksOutsideApproval() (hooks []v1alpha2.UnmanagedWorkloadStatus) {
 	inNamespace := u.in.Hooks.InNamespace
 	for _, stored := range inNamespace {
-		isOlderThanSwitch := u.serving.Active != nil && !stored.Time.After(u.serving.Active.StartTime.Time)
+		isOlderThanSwitch := u.promoted.Active != nil && !stored.Time.After(u.promoted.Active.StartTime.Time)
 		isReferenced := slices.ContainsFunc(u.in.Hooks.Referenced, func(other hook.Stored) bool { return other.Job == stored.Job })
 		concernsCandidate := u.candidate.Status != nil && u.in.Spec.Written.UseOfHook(stored.Job) == nil && u.isOfApplication(stored)
 		entry := v1alpha2.UnmanagedWorkloadStatus{Kind: string(v1alpha2.JobKind), Name: stored.Job, State: v1alpha2.HookRan}

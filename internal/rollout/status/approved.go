@@ -17,11 +17,11 @@ import (
 // approvedCondition says whether the candidate may be promoted. If votes are missing, it also tells approvers how to vote.
 func (r *report) approvedCondition() condition {
 	cand := r.status.Candidate
-	verdict := r.gate.Verdict
+	verdict := r.Gate.Verdict
 	switch {
 	case cand == nil:
 		return conditionUnknown(v1alpha2.ReasonNoCandidate, "There is no candidate")
-	case r.serving.SpecIsRollbackTarget:
+	case r.Promoted.TargetIsReapplied:
 		return conditionUnknown(v1alpha2.ReasonNoCandidate,
 			"The previous revision was reapplied. That is a rollback, which needs no approval")
 	case cand.Digest == "":
@@ -33,14 +33,14 @@ func (r *report) approvedCondition() condition {
 				"The operator has not prepared the current one yet")
 	case r.waitsForSelfTest():
 		return conditionFalse(r.selfTestReason(), r.selfTestMessage())
-	case r.gate.PromotionReason() == v1alpha2.SwitchReinstate:
+	case r.Gate.PromotionReason() == v1alpha2.SwitchReinstate:
 		return conditionTrue(v1alpha2.ReasonReinstated,
 			r.status.RolledBack.RequestedBy+" reinstates this revision, which was approved before")
-	case r.gate.PromotionReason() == v1alpha2.SwitchBreakGlass:
-		request := r.gate.BreakGlass
+	case r.Gate.PromotionReason() == v1alpha2.SwitchBreakGlass:
+		request := r.Gate.BreakGlass
 		return conditionTrue(v1alpha2.ReasonBreakGlass,
 			fmt.Sprintf("%s used break-glass to promote the candidate (%q: %q)", request.Requesters(), request.Ticket, request.Reason))
-	case verdict.Outcome == approval.Approved && r.gate.PromotionReason() == "" && len(r.status.BreakGlassReviews) > 0:
+	case verdict.Outcome == approval.Approved && r.Gate.PromotionReason() == "" && len(r.status.BreakGlassReviews) > 0:
 		return conditionFalse(v1alpha2.ReasonReviewPending,
 			"All required approvals are present, but a review is missing. "+r.reviewPendingCondition().message)
 	case verdict.Outcome == approval.Approved:
@@ -57,9 +57,9 @@ func (r *report) approvedCondition() condition {
 			r.exclusionsNote(),
 			"status.review has the changes, and the kubectl annotate command that approves them",
 		))
-	case verdict.Reason == v1alpha2.ReasonPreconditionNotMet && r.gate.UnmetPrecondition() != nil:
+	case verdict.Reason == v1alpha2.ReasonPreconditionNotMet && r.Gate.UnmetPrecondition() != nil:
 		return conditionFalse(verdict.Reason, text.Sentences(
-			"No further approval is needed, but precondition "+r.gate.UnmetPrecondition().Describe(),
+			"No further approval is needed, but precondition "+r.Gate.UnmetPrecondition().Describe(),
 			"The candidate keeps its approvals, and continues once it passes",
 			r.breakGlassMessage(),
 		))
@@ -76,14 +76,14 @@ func (r *report) exclusionsNote() string {
 
 // needsMoreVotes reports whether further votes would bring the candidate closer to its quorum. A change freeze does not matter.
 func (r *report) needsMoreVotes() bool {
-	verdict := r.gate.Verdict
+	verdict := r.Gate.Verdict
 	votesCannotHelp := verdict.Reason == v1alpha2.ReasonUnsatisfiable || verdict.Reason == v1alpha2.ReasonAttestationMissing
 	return verdict.Outcome == approval.Pending && !verdict.QuorumMet && !votesCannotHelp
 }
 
 // waitsForSelfTest reports whether people agreed to the promotion, but the self-test has not verified the gate.
 func (r *report) waitsForSelfTest() bool {
-	peopleAgreed := r.gate.Verdict.Outcome == approval.Approved || r.gate.PromotionReason() != ""
+	peopleAgreed := r.Gate.Verdict.Outcome == approval.Approved || r.Gate.PromotionReason() != ""
 	return peopleAgreed && !r.in.SelfTest.Intact
 }
 
@@ -105,10 +105,10 @@ func (r *report) selfTestReason() string {
 // blockedMessage returns the message of the verdict. If the authors are unknown, it adds why, because only the code that reads
 // the receipts knows that.
 func (r *report) blockedMessage() string {
-	if r.gate.Verdict.Reason == v1alpha2.ReasonAuthorsUnknown && r.in.Authors.Why != "" {
-		return r.gate.Verdict.Message + " (" + r.in.Authors.Why + ")"
+	if r.Gate.Verdict.Reason == v1alpha2.ReasonAuthorsUnknown && r.in.Authors.Why != "" {
+		return r.Gate.Verdict.Message + " (" + r.in.Authors.Why + ")"
 	}
-	return r.gate.Verdict.Message
+	return r.Gate.Verdict.Message
 }
 
 // reviewPendingCondition says which use of break-glass needs a review, by whom and how.
@@ -134,13 +134,13 @@ func (r *report) reviewPendingCondition() condition {
 
 // breakGlassMessage says why break-glass does not promote the candidate, although it was requested.
 func (r *report) breakGlassMessage() string {
-	if lone := r.gate.LoneRequest; lone != nil {
+	if lone := r.Gate.LoneRequest; lone != nil {
 		return lone.User + " has requested break-glass. An author is unknown, so a second person has to request it too"
 	}
-	if len(r.gate.IgnoredRequests) == 0 {
+	if len(r.Gate.IgnoredRequests) == 0 {
 		return ""
 	}
-	return r.gate.IgnoredRequests[0].String()
+	return r.Gate.IgnoredRequests[0].String()
 }
 
 // rolledBackNote warns approvers if the candidate has the spec of the revision that was rolled back. A changed Secret is

@@ -39,10 +39,10 @@ func (r *report) availableCondition() condition {
 	if failure, hasFailed := r.failedCheckCondition(); hasFailed {
 		return failure
 	}
-	if doubt := cmp.Or(r.foreignTraffic(), r.serving.UnreachableCheck); doubt != nil {
+	if doubt := cmp.Or(r.foreignTraffic(), r.Observation.UnreachableCheck); doubt != nil {
 		return conditionUnknown(doubt.Reason, doubt.String())
 	}
-	if why := r.serving.Checks.DescribeInconclusive(active.Digest); why != "" {
+	if why := r.Promoted.Checks.DescribeInconclusive(active.Digest); why != "" {
 		if active.CompletionTime == nil { // Only a measurement shows health.
 			return conditionUnknown(v1alpha2.ReasonChecksInconclusive, why)
 		}
@@ -58,7 +58,7 @@ func (r *report) availableCondition() condition {
 func (r *report) failedCheckCondition() (c condition, hasFailed bool) {
 	active := r.status.Active
 	for _, check := range active.PostPromotion {
-		result := r.serving.Checks.Find(active.Digest, check.Name)
+		result := r.Promoted.Checks.Find(active.Digest, check.Name)
 		if result == nil || result.State != v1alpha2.CheckFailed {
 			continue
 		}
@@ -84,10 +84,10 @@ func (r *report) availableConditionOfRestore() condition {
 
 // availableConditionBeforeFirstPromotion says whether Pods from before this Release serve traffic.
 func (r *report) availableConditionBeforeFirstPromotion() condition {
-	if r.serving.Adoption.Serves() {
+	if r.Candidate.Adoption.Serves() {
 		return conditionTrue(v1alpha2.ReasonAdoptedServing,
 			fmt.Sprintf("The adopted Pods of Deployment %s serve traffic, because no revision has been promoted yet",
-				text.List(r.serving.Adoption.ServingDeployments())))
+				text.List(r.Candidate.Adoption.ServingDeployments())))
 	}
 	if message := r.earlierPodsMessage(); message != "" {
 		return conditionTrue(v1alpha2.ReasonAdoptedServing, message)
@@ -154,17 +154,13 @@ const firstEndpointsWithin = 10 * time.Second
 // isFollowingSwitch reports whether a Service lacks active endpoints only because a switch is on its way. Selectors, endpoints and the
 // status change one after another, and the Pods of either revision respond meanwhile.
 func (r *report) isFollowingSwitch(svc *world.Service) bool {
-	sw := r.traffic.SwitchInFlight()
+	sw := r.Traffic.SwitchInFlight()
 	if sw == nil {
 		return false
 	}
 	endpoints := svc.Endpoints
 	responds := endpoints.Blue+endpoints.Green+endpoints.Other > endpoints.Terminating
-	deadline := sw.StartTime.Add(firstEndpointsWithin)
-	isNew := !responds && sw.Reason.Promotes() && !r.in.HasPassed(deadline)
-	if isNew {
-		r.out.WakeBy(deadline)
-	}
+	isNew := !responds && sw.Reason.Promotes() && !r.out.IsDue(sw.StartTime.Add(firstEndpointsWithin))
 	return (responds || isNew) && meta.IsStatusConditionTrue(r.in.Release.Status.Conditions, v1alpha2.ConditionAvailable)
 }
 
@@ -175,7 +171,7 @@ func hasReadyEndpoint(svc *world.Service, color v1alpha2.Color) bool {
 // foreignTraffic names an object or a Pod that takes traffic from a Service of the active revision, or returns nil.
 func (r *report) foreignTraffic() *effect.Wait {
 	active := r.status.Active
-	if active != nil && r.traffic.SwitchInFlight() == nil {
+	if active != nil && r.Traffic.SwitchInFlight() == nil {
 		getsTraffic := func(pod world.Pod) bool { return pod.IsServing() && pod.ContentHash == active.Label() }
 		if pod := r.in.EnvironmentOf(&active.RevisionStatus).OutdatedPod(getsTraffic); pod != nil {
 			return effect.NewWait(v1alpha2.ReasonForeignEndpoints,
@@ -183,7 +179,7 @@ func (r *report) foreignTraffic() *effect.Wait {
 				Advise("The operator deletes it")
 		}
 	}
-	return r.verification.ForeignTraffic
+	return r.Verification.ForeignTraffic
 }
 
 // drainingNote says which Pods of a revision that was rolled back still run. A rollback ends only when they have ended,

@@ -25,7 +25,7 @@ func (r *report) listBlockers() (blockers v1alpha2.Blockers) {
 	}
 
 	var waits []*effect.Wait
-	patching := r.traffic.PatchingSwitch()
+	patching := r.Traffic.PatchingSwitch()
 	if patching != nil {
 		waits = append(waits, r.waitForSwitch())
 	} else if denied := r.waitForDeniedWrite(); denied != nil && !r.status.Phase.IsHalted() {
@@ -33,7 +33,7 @@ func (r *report) listBlockers() (blockers v1alpha2.Blockers) {
 	}
 	isBeingPromoted := patching != nil && patching.Reason.Promotes() && patching.To.Digest == cand.Digest
 	if !isBeingPromoted {
-		waits = append(waits, r.withoutBriefWaits(r.gate.Blockers())...)
+		waits = append(waits, r.withoutBriefWaits(r.Gate.Blockers())...)
 	}
 
 	for _, wait := range waits {
@@ -56,10 +56,9 @@ func (r *report) withoutBriefWaits(waits []*effect.Wait) []*effect.Wait {
 	lastProgress := cmp.Or(cand.TestTime, cand.ReadyTime, &cand.StartTime).Time
 	quietUntil := r.in.DeadlineAfter(lastProgress, briefSeconds)
 	lasting := slices.DeleteFunc(slices.Clone(waits), func(wait *effect.Wait) bool { return wait.IsBrief })
-	if len(lasting) == 0 || len(lasting) == len(waits) || r.in.HasPassed(quietUntil) {
+	if len(lasting) == 0 || len(lasting) == len(waits) || r.out.IsDue(quietUntil) {
 		return waits
 	}
-	r.out.WakeBy(quietUntil)
 	return lasting
 }
 
@@ -91,7 +90,7 @@ func (r *report) waitForSwitch() *effect.Wait {
 // waitForDeniedWrite names a write that the operator tries again, or is nil.
 func (r *report) waitForDeniedWrite() *effect.Wait {
 	switch {
-	case r.in.Audit.StartFailed && r.candidate.MayContinue():
+	case r.in.Audit.StartFailed && r.Candidate.MayContinue():
 		return effect.WaitFor("%s", text.Sentences("the audit record of its start", r.in.Audit.Failure))
 	case r.in.DeniedWrite != "":
 		return effect.NewWait(v1alpha2.ReasonWriteDenied, "the API server to accept a write: %s", r.in.DeniedWrite).

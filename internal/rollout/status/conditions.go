@@ -143,7 +143,7 @@ func (r *report) readyCondition() condition {
 	stalled := r.stalledCondition()
 	rollbackIsDenied := r.whyRollbackIsDenied() != ""
 	isUnexplainedOutage := r.isUnavailable() && r.firstFault() == nil && !rollbackIsDenied
-	inPlace := r.serving.InPlace
+	inPlace := r.InPlace
 
 	switch {
 	case r.status.Phase == v1alpha2.PhaseRollingBack && !rollbackIsDenied:
@@ -176,12 +176,12 @@ func (r *report) readyConditionOfPhase() condition {
 	case v1alpha2.PhaseStable:
 		return conditionTrue(v1alpha2.ReasonServing, "The newest revision "+r.in.ServesPhrase())
 	case v1alpha2.PhaseObserving:
-		if why := r.serving.Checks.DescribeInconclusive(r.status.Active.Digest); why != "" {
+		if why := r.Promoted.Checks.DescribeInconclusive(r.status.Active.Digest); why != "" {
 			return conditionTrue(v1alpha2.ReasonChecksInconclusive, why+". The observation continues until every check passes")
 		}
 		return conditionTrue(v1alpha2.ReasonServing, "The newest revision "+r.in.ServesPhrase()+" and is under observation")
 	case v1alpha2.PhaseTesting:
-		if why := r.candidate.Checks.DescribeInconclusive(r.status.Candidate.Digest); why != "" {
+		if why := r.Candidate.Checks.DescribeInconclusive(r.status.Candidate.Digest); why != "" {
 			return conditionFalse(v1alpha2.ReasonChecksInconclusive, why)
 		}
 	}
@@ -203,7 +203,7 @@ func (r *report) progressMessage() string {
 // falseBeforeFirstPromotion keeps a Release from being Ready while nothing serves. If the Pods of an adopted Deployment serve,
 // it is Ready. Otherwise Helm and Flux would wait for people, and then undo the upgrade or uninstall the application.
 func (r *report) falseBeforeFirstPromotion(ready condition) condition {
-	if r.status.Active == nil && !r.serving.Adoption.Serves() {
+	if r.status.Active == nil && !r.Candidate.Adoption.Serves() {
 		return conditionFalse(v1alpha2.ReasonNothingPromoted, "No revision has been promoted yet. "+ready.message)
 	}
 	return ready
@@ -226,7 +226,7 @@ func (r *report) reconcilingCondition() condition {
 func (r *report) stalledCondition() condition {
 	active := r.status.Active
 	cand := r.status.Candidate
-	verdict := r.gate.Verdict
+	verdict := r.Gate.Verdict
 	switch {
 	case r.whyRollbackIsDenied() != "":
 		return conditionTrue(v1alpha2.ReasonWriteDenied,
@@ -242,7 +242,7 @@ func (r *report) stalledCondition() condition {
 		return conditionTrue(cand.Halted.Reason, cand.Halted.Message)
 	case verdict.Outcome == approval.Rejected:
 		return conditionTrue(v1alpha2.ReasonRejected, verdict.Message)
-	case verdict.Outcome == approval.Blocked && cand != nil && cand.Digest != "" && r.gate.PromotionReason() == "":
+	case verdict.Outcome == approval.Blocked && cand != nil && cand.Digest != "" && r.Gate.PromotionReason() == "":
 		return conditionTrue(verdict.Reason, r.blockedMessage())
 	case r.waitsForSelfTest() && !r.in.SelfTest.Untested:
 		return conditionTrue(v1alpha2.ReasonGateBroken, r.selfTestMessage())
@@ -253,7 +253,7 @@ func (r *report) stalledCondition() condition {
 // whyRollbackIsDenied returns the API error that keeps a rollback from changing its Services, or is empty. An error from before
 // the rollback can be about any write, so it counts only if the old status already has this rollback.
 func (r *report) whyRollbackIsDenied() string {
-	sw := r.traffic.PatchingSwitch()
+	sw := r.Traffic.PatchingSwitch()
 	if r.status.Phase != v1alpha2.PhaseRollingBack || sw == nil {
 		return ""
 	}

@@ -37,7 +37,7 @@ func (r *report) recordVoteEvent(vote v1alpha2.VoteStatus) {
 	cand := r.status.Candidate
 	voter := cmp.Or(vote.User, "key "+vote.Key)
 	if !vote.Counted {
-		if cand != nil && !r.gate.VoteIsForPromotedRevision(vote.Key) {
+		if cand != nil && !r.Gate.VoteIsForPromotedRevision(vote.Key) {
 			r.out.RecordWarningEvent(effect.EventApprovalIgnored, fmt.Sprintf("The vote of %s does not count: %s", voter, vote.Message))
 		}
 		return
@@ -82,13 +82,13 @@ const maxWarnings = 8
 // collectWarnings lists the warnings of all stages in the status, and sends an event for each new one.
 func (r *report) collectWarnings() {
 	waits := slices.Concat(
-		r.verification.Output().Waits,
-		r.faults.Waits,
-		r.traffic.Output().Waits,
-		r.serving.Output().Waits,
-		r.candidate.Output().Waits,
-		r.gate.Output().Waits,
-		r.retention.Output().Waits,
+		r.Verification.Output().Waits,
+		r.Faults.Waits,
+		r.Traffic.Output().Waits,
+		r.OfPromoted.Waits,
+		r.Candidate.Output().Waits,
+		r.Gate.Output().Waits,
+		r.Retention.Output().Waits,
 	)
 	for _, wait := range waits {
 		message := text.Clip(wait.String(), v1alpha2.MaxWarningLength)

@@ -11,7 +11,7 @@ import (
 // succeededJobsPhrase names the Jobs that succeeded for a candidate that people have stopped. It is empty if no Job did.
 func (r *report) succeededJobsPhrase() string {
 	var names []string
-	for _, job := range r.candidate.OwnJobs() {
+	for _, job := range r.Candidate.OwnJobs() {
 		if job.State == v1alpha2.JobSucceeded {
 			names = append(names, job.Name)
 		}

@@ -29,7 +29,7 @@ func (r *report) review() *v1alpha2.ReviewStatus {
 		return nil
 	}
 	digest := r.status.Candidate.Digest
-	after := cmp.Or(r.in.StoredRevision(digest), r.candidate.Sealed)
+	after := cmp.Or(r.in.StoredRevision(digest), r.Candidate.Sealed)
 	if after == nil || after.Digest != digest {
 		return nil
 	}

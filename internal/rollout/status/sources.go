@@ -21,7 +21,7 @@ import (
 // reportToSources tells each Deployment in spec.workloads which Pods serve in its place, and how far its template has got.
 // Nothing depends on these writes, so they come last.
 func (r *report) reportToSources() {
-	if !r.serving.KnowsPods {
+	if r.in.IsDeleting() || r.in.Restore != nil || r.in.IsUninstalled() {
 		return
 	}
 	isStarting := r.status.Phase == v1alpha2.PhasePreparing || r.status.Phase == v1alpha2.PhaseTesting
@@ -30,9 +30,9 @@ func (r *report) reportToSources() {
 		if source.CronJob || !source.PausedByRelease() {
 			continue
 		}
-		pods := r.serving.MirroredPods(source, candidateWaits)
+		pods := r.mirroredPods(source, candidateWaits)
 		switch {
-		case r.serving.ServesTemplateOf(source):
+		case r.servesTemplateOf(source):
 		case r.hasStopped(source):
 			pods.Rollout, pods.Message = r.describeStop(source)
 		case r.in.Spec.Workload(source.Workload).Strategy == v1alpha2.BlueGreen: // In-place Pods start only with the promotion.
@@ -52,7 +52,7 @@ func (r *report) hasStopped(source world.Source) bool {
 	if cand == nil || !slices.Contains(cand.Sources, source.Ref()) {
 		return false
 	}
-	return cand.Halted != nil || r.gate.Verdict.Outcome == approval.Rejected
+	return cand.Halted != nil || r.Gate.Verdict.Outcome == approval.Rejected
 }
 
 // describeStop fails the rollout of a stopped template. After a rollback, that waits until the in-place workloads are available again,
@@ -69,7 +69,7 @@ func (r *report) describeStop(source world.Source) (state mirror.Rollout, messag
 	}
 	message = r.describeTemplate(outcome)
 
-	isRestoring := phase == v1alpha2.PhaseRolledBack && r.serving.InPlace.WaitingFor != ""
+	isRestoring := phase == v1alpha2.PhaseRolledBack && r.InPlace.WaitingFor != ""
 	if isRestoring && source.MirroredPods.Rollout != mirror.Failed && !r.hasMissedDeadline(halted.Time.Time) {
 		return mirror.Complete, message
 	}
@@ -128,8 +128,8 @@ var phasesThatDelayCandidates = []v1alpha2.Phase{v1alpha2.PhaseObserving, v1alph
 // stalledSince returns since when a fault keeps the newest template of a Deployment from starting, or 0.
 func (r *report) stalledSince(source world.Source) int64 {
 	// A fault of the active revision matters only if the template asks for a rollback.
-	rollbackIsStalled := r.candidate.RequestsRollback() && r.firstFault() != nil
-	candidateIsStalled := r.firstBlocker() != nil || r.candidate.Output().FirstWait(effect.Alarm) != nil || r.in.DeniedWrite != ""
+	rollbackIsStalled := r.Candidate.RequestsRollback() && r.firstFault() != nil
+	candidateIsStalled := r.firstBlocker() != nil || r.Candidate.Output().FirstWait(effect.Alarm) != nil || r.in.DeniedWrite != ""
 	if !rollbackIsStalled && !candidateIsStalled {
 		return 0
 	}
@@ -142,9 +142,7 @@ func (r *report) stalledSince(source world.Source) int64 {
 // hasMissedDeadline reports whether a fault has lasted for the progress deadline. A Secret that is missing may come with the
 // next write of the same apply. Later, the rollout fails as it would in plain Kubernetes.
 func (r *report) hasMissedDeadline(since time.Time) bool {
-	deadline := since.Add(world.Seconds(r.in.Spec.Written.ProgressDeadlineSeconds))
-	r.out.WakeBy(deadline)
-	return r.in.HasPassed(deadline)
+	return r.out.IsDue(since.Add(world.Seconds(r.in.Spec.Written.ProgressDeadlineSeconds)))
 }
 
 func (r *report) whatServes() string {

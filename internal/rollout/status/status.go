@@ -18,64 +18,62 @@ import (
 	"github.com/countersign/countersign/internal/rollout/candidate"
 	"github.com/countersign/countersign/internal/rollout/effect"
 	"github.com/countersign/countersign/internal/rollout/gate"
+	"github.com/countersign/countersign/internal/rollout/inplace"
 	"github.com/countersign/countersign/internal/rollout/internal/text"
+	"github.com/countersign/countersign/internal/rollout/observation"
+	"github.com/countersign/countersign/internal/rollout/promoted"
 	"github.com/countersign/countersign/internal/rollout/retention"
-	"github.com/countersign/countersign/internal/rollout/serving"
 	"github.com/countersign/countersign/internal/rollout/traffic"
 	"github.com/countersign/countersign/internal/rollout/verification"
 	"github.com/countersign/countersign/internal/rollout/world"
 	"github.com/countersign/countersign/internal/summary"
 )
 
+// Results are the results of all stages.
+type Results struct {
+	// Faults is what package rollout has found before it called the stages, such as an invalid spec. OfPromoted is the output of the
+	// stages for the promoted revisions.
+	Faults, OfPromoted effect.Output
+	// CandidateWrites are the writes to the candidate's color.
+	CandidateWrites []effect.Action
+
+	Traffic      traffic.State
+	Promoted     promoted.Revisions
+	Observation  observation.Result
+	InPlace      inplace.State
+	Candidate    candidate.State
+	Gate         gate.State
+	Verification verification.State
+	Retention    retention.State
+}
+
+// Status returns the fields of the next status that the stages have set so far.
+func (r *Results) Status() (status v1alpha2.ReleaseStatus) {
+	r.Traffic.FillStatus(&status)
+	r.Promoted.FillStatus(&status)
+	r.Candidate.Adoption.FillStatus(&status)
+	r.InPlace.FillStatus(&status)
+	r.Candidate.FillStatus(&status)
+	r.Gate.FillStatus(&status)
+	r.Verification.FillStatus(&status)
+	r.Retention.FillStatus(&status)
+	return status
+}
+
 // report has the results of all stages, and the new status.
 type report struct {
 	// in is the input of the decision, and out collects what this stage decides.
 	in  *world.World
 	out effect.Output
-
-	// faults is what package rollout has found before it called the stages, such as an invalid spec.
-	faults effect.Output
-
-	// These are the results of the earlier stages.
-	traffic      traffic.State
-	serving      serving.State
-	candidate    candidate.State
-	gate         gate.State
-	verification verification.State
-	retention    retention.State
+	Results
 
 	// status is the new status. The old one is in.Release.Status.
 	status v1alpha2.ReleaseStatus
 }
 
 // Report joins the results of all stages. Only users and clients read what it adds to the status.
-func Report(
-	in *world.World,
-	faults effect.Output,
-	services traffic.State,
-	active serving.State,
-	cand candidate.State,
-	votes gate.State,
-	verified verification.State,
-	cleanup retention.State,
-) effect.Decision {
-	r := report{
-		in:           in,
-		out:          effect.NewOutput(in),
-		faults:       faults,
-		traffic:      services,
-		serving:      active,
-		candidate:    cand,
-		gate:         votes,
-		verification: verified,
-		retention:    cleanup,
-	}
-	services.FillStatus(&r.status)
-	active.FillStatus(&r.status)
-	cand.FillStatus(&r.status)
-	votes.FillStatus(&r.status)
-	verified.FillStatus(&r.status)
-	cleanup.FillStatus(&r.status)
+func Report(in *world.World, results Results) effect.Decision {
+	r := report{in: in, out: effect.NewOutput(in), Results: results, status: results.Status()}
 	r.fillSummary()
 	r.recordEvents()
 	r.collectWarnings()
@@ -85,35 +83,37 @@ func Report(
 	// late: they must not delay a rollback, or the active revision. The events have the same order.
 	outputs := []effect.Output{
 		// 1. The finalizer of a new Release, before anything exists that a deletion has to clean up.
-		faults,
+		r.Faults,
 		// 2. The switch, which can be a rollback, and the fence. Then the removal of unapproved Pods.
-		services.Output(),
-		verified.Output(),
+		r.Traffic.Output(),
+		r.Verification.Output(),
 		// 3. The Deployments of the active and the previous revision.
-		active.Output(),
-		// 4. Their copies, the in-place workloads, and the deletion of unused objects.
-		cleanup.Output(),
+		r.OfPromoted,
+		// 4. Their snapshots, the in-place workloads, and the deletion of unused objects.
+		r.Retention.Output(),
 		// 5. The writes that a quota or an admission policy could reject, such as storing a revision or taking over a Service.
-		{Actions: active.Output().LaterActions},
-		{Actions: services.Output().LaterActions},
-		{Actions: cand.Output().LaterActions},
-		// 6. The Deployment, the previews and the pre-promotion Jobs of the candidate.
-		cand.Output(),
+		{Actions: r.OfPromoted.LaterActions},
+		{Actions: r.Traffic.Output().LaterActions},
+		{Actions: r.Candidate.Output().LaterActions},
+		// 6. The snapshots and previews of the candidate, then its Deployments, and then its pre-promotion Jobs.
+		r.Candidate.Output(),
+		{Actions: r.CandidateWrites},
+		{Actions: r.Candidate.PermittedActions},
 		// 7. The events of the gate and of this stage.
-		votes.Output(),
+		r.Gate.Output(),
 		r.out,
 		// 8. The writes that nothing waits for, such as the Jobs of checks.
-		{Actions: cleanup.Output().LastActions},
-		{Actions: active.Output().LastActions},
+		{Actions: r.Retention.Output().LastActions},
+		{Actions: r.OfPromoted.LastActions},
 		{Actions: r.out.LastActions},
-		{Actions: cand.Output().LastActions},
-		{Actions: verified.Output().LastActions},
+		{Actions: r.Candidate.Output().LastActions},
+		{Actions: r.Verification.Output().LastActions},
 	}
 
 	decision := effect.Decision{
 		Status:                r.status,
-		ColorToReread:         services.ColorToReread,
-		ApplyRequestsRollback: cand.RequestsRollback(),
+		ColorToReread:         r.Traffic.ColorToReread,
+		ApplyRequestsRollback: r.Candidate.RequestsRollback(),
 	}
 	for _, output := range outputs {
 		decision.Add(output)
@@ -134,7 +134,7 @@ func (r *report) fillSummary() {
 	versions := summary.VersionsOf(status)
 	status.ActiveVersion = summary.InColumn(versions.Active)
 	status.CandidateVersion = summary.InColumn(versions.Candidate)
-	status.Checks = slices.Concat(r.candidate.Checks, r.serving.Checks)
+	status.Checks = slices.Concat(r.Candidate.Checks, r.Promoted.Checks)
 
 	// The scale subresource reads these two fields.
 	if scaled := r.in.ScaledWorkload(); scaled != nil && status.Active != nil {
@@ -148,7 +148,7 @@ func (r *report) fillSummary() {
 	status.Phase = r.currentPhase()
 	status.Blockers = r.listBlockers()
 	status.WaitingFor = text.Clip(r.waitingFor(), 256)
-	status.MissingApprovals = text.Clip(gate.MissingSeatsPhrase(r.gate.Verdict), 256)
+	status.MissingApprovals = text.Clip(gate.MissingSeatsPhrase(r.Gate.Verdict), 256)
 	status.Review = r.review()
 	status.ToRollBack = r.rollbackCommand()
 	status.Conditions = slices.Clone(before.Conditions)
@@ -158,25 +158,25 @@ func (r *report) fillSummary() {
 // firstBlocker returns the most important fault that prevents a promotion, or nil.
 func (r *report) firstBlocker() *effect.Wait {
 	return cmp.Or(
-		r.faults.FirstWait(effect.Blocker),
-		r.serving.Output().FirstWait(effect.Blocker),
-		r.traffic.Output().FirstWait(effect.Blocker),
-		r.candidate.Output().FirstWait(effect.Blocker),
+		r.Faults.FirstWait(effect.Blocker),
+		r.OfPromoted.FirstWait(effect.Blocker),
+		r.Traffic.Output().FirstWait(effect.Blocker),
+		r.Candidate.Output().FirstWait(effect.Blocker),
 	)
 }
 
 // firstFault returns the most important fault, or nil. Those about the active revision come first, because users notice them.
 func (r *report) firstFault() *effect.Wait {
 	return cmp.Or(
-		r.verification.Output().FirstWait(effect.Alarm),
-		r.serving.Output().FirstWait(effect.Alarm),
-		r.retention.LostActiveCopy,
-		r.serving.InPlace.Output().FirstWait(effect.Alarm),
-		r.verification.ForeignTraffic,
+		r.Verification.Output().FirstWait(effect.Alarm),
+		r.OfPromoted.FirstWait(effect.Alarm),
+		r.Retention.LostActiveCopy,
+		r.InPlace.Output().FirstWait(effect.Alarm),
+		r.Verification.ForeignTraffic,
 		r.firstBlocker(),
-		r.retention.Output().FirstWait(effect.Alarm),
-		r.candidate.Output().FirstWait(effect.Denial),
-		r.candidate.Output().FirstWait(effect.Alarm),
+		r.Retention.Output().FirstWait(effect.Alarm),
+		r.Candidate.Output().FirstWait(effect.Denial),
+		r.Candidate.Output().FirstWait(effect.Alarm),
 	)
 }
 
@@ -185,13 +185,13 @@ func (r *report) currentPhase() v1alpha2.Phase {
 	switch {
 	case r.in.IsDeleting():
 		return v1alpha2.PhaseDeleting
-	case r.traffic.IsRollingBack() && !r.switchIsStuck():
+	case r.Traffic.IsRollingBack() && !r.switchIsStuck():
 		return v1alpha2.PhaseRollingBack
-	case r.traffic.SwitchInFlight() != nil && !r.switchIsStuck():
+	case r.Traffic.SwitchInFlight() != nil && !r.switchIsStuck():
 		return v1alpha2.PhasePromoting
-	case r.serving.RedeployingPrevious || r.candidate.RequestsRollback():
+	case r.Promoted.TargetIsRedeploying || r.Candidate.RequestsRollback():
 		return v1alpha2.PhasePreparing
-	case r.serving.IsObserving() && (r.status.Candidate == nil || r.serving.KeepsPrevious()):
+	case r.Promoted.IsObserving() && (r.status.Candidate == nil || r.Promoted.KeepsStandby(r.in)):
 		return v1alpha2.PhaseObserving
 	case r.status.Candidate != nil:
 		return r.phaseOfCandidate(r.status.Candidate)
@@ -207,21 +207,21 @@ func (r *report) phaseOfCandidate(cand *v1alpha2.CandidateStatus) v1alpha2.Phase
 	switch {
 	case cand.Halted != nil:
 		return cand.Halted.Phase()
-	case r.gate.Verdict.Outcome == approval.Rejected:
+	case r.Gate.Verdict.Outcome == approval.Rejected:
 		return v1alpha2.PhaseRejected
 	case r.in.Spec.Written.Paused:
 		return v1alpha2.PhasePaused
-	case r.candidate.GateIsOpenForJob || r.candidate.JobRuns():
+	case r.Candidate.GateIsOpenForJob || r.Candidate.JobRuns():
 		return v1alpha2.PhaseRunningJobs
-	case r.gate.AwaitsImageDigests():
+	case r.Gate.AwaitsImageDigests():
 		return v1alpha2.PhasePreparing // approvals would be for a digest that is about to change
-	case r.candidate.IsRunningJobs():
+	case r.Candidate.IsRunningJobs():
 		return v1alpha2.PhaseAwaitingApproval // the gate has closed between two Jobs
-	case r.candidate.WaitsForApprovalToStart() && cand.Digest != "" && !r.gate.MayStart() && r.firstBlocker() == nil:
+	case r.Candidate.WaitsForApprovalToStart() && cand.Digest != "" && !r.Gate.MayStart() && r.firstBlocker() == nil:
 		return v1alpha2.PhaseAwaitingApproval
 	case !r.hasItsPods(cand):
 		return v1alpha2.PhasePreparing
-	case cand.TestTime == nil || r.candidate.Output().FirstWait(effect.Alarm) != nil || r.candidate.IsReinstating():
+	case cand.TestTime == nil || r.Candidate.Output().FirstWait(effect.Alarm) != nil || r.Candidate.IsReinstating():
 		return v1alpha2.PhaseTesting
 	case r.awaitsPreviews(cand):
 		return v1alpha2.PhaseTesting
@@ -232,20 +232,20 @@ func (r *report) phaseOfCandidate(cand *v1alpha2.CandidateStatus) v1alpha2.Phase
 // awaitsPreviews reports whether a candidate has passed its checks, but a pipeline that calls its preview could reach another revision.
 func (r *report) awaitsPreviews(cand *v1alpha2.CandidateStatus) bool {
 	hasPassed := cand.TestTime != nil && r.firstBlocker() == nil
-	return hasPassed && !r.in.PreviewsComplete(r.in.PreviewedServices(), cand.Color, r.candidate.DesiredReplicas)
+	return hasPassed && !r.in.PreviewsComplete(r.in.PreviewedServices(), cand.Color, r.Candidate.DesiredReplicas)
 }
 
 // hasItsPods reports whether the candidate's color has all its Pods, and no Pod of an earlier revision.
 func (r *report) hasItsPods(cand *v1alpha2.CandidateStatus) bool {
-	if cand.Digest == "" || r.candidate.WaitsForApprovalToStart() {
+	if cand.Digest == "" || r.Candidate.WaitsForApprovalToStart() {
 		return false
 	}
 	environment := r.in.NewestEnvironment(cand.Color)
-	return environment.IsComplete(r.candidate.DesiredReplicas) && environment.RunningOutdatedPod() == nil
+	return environment.IsComplete(r.Candidate.DesiredReplicas) && environment.RunningOutdatedPod() == nil
 }
 
 // switchIsStuck reports whether a switch cannot settle, because its target has no ready Pod and so no
 // endpoints. Nothing else waits for such a switch.
 func (r *report) switchIsStuck() bool {
-	return r.traffic.PatchingSwitch() == nil && !r.in.ExceptScaledToZero(r.in.EnvironmentOf(&r.status.Switch.To)).HasReadyPods()
+	return r.Traffic.PatchingSwitch() == nil && !r.in.ExceptScaledToZero(r.in.EnvironmentOf(&r.status.Switch.To)).HasReadyPods()
 }

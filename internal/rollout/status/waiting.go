@@ -10,6 +10,10 @@ import (
 	"strings"
 
 	"github.com/countersign/countersign/api/v1alpha2"
+	"github.com/countersign/countersign/internal/rollout/observation"
+	"github.com/countersign/countersign/internal/rollout/promoted"
+	"github.com/countersign/countersign/internal/rollout/routing"
+	"github.com/countersign/countersign/internal/rollout/standby"
 	"github.com/countersign/countersign/internal/rollout/world"
 	"github.com/countersign/countersign/internal/text/wording"
 )
@@ -21,16 +25,16 @@ import (
 func (r *report) waitingFor() string {
 	switch r.status.Phase {
 	case v1alpha2.PhaseDeleting:
-		return joinPhrases(r.candidate.JobPhrase(), "cleanup (the application runs as long as its Services exist)")
+		return joinPhrases(r.Candidate.JobPhrase(), "cleanup (the application runs as long as its Services exist)")
 	case v1alpha2.PhaseRollingBack, v1alpha2.PhasePromoting:
 		return r.waitForSwitch().Problem
 	}
 
 	if stopped := r.unavailableDeployment(); stopped != nil { // an outage comes first
 		outage := fmt.Sprintf("a ready Pod of %s%s", stopped.Slot, r.in.TroubleSuffixOf(stopped))
-		return joinPhrases(outage, r.progressPhrase(), r.candidate.JobPhrase())
+		return joinPhrases(outage, r.progressPhrase(), r.Candidate.JobPhrase())
 	}
-	return joinPhrases(r.progressPhrase(), r.candidate.JobPhrase(), r.succeededJobsPhrase())
+	return joinPhrases(r.progressPhrase(), r.Candidate.JobPhrase(), r.succeededJobsPhrase())
 }
 
 // joinPhrases joins the phrases that are not empty. It leaves out a repetition.
@@ -44,8 +48,8 @@ func (r *report) progressPhrase() string {
 	switch {
 	case r.status.Phase == v1alpha2.PhaseObserving:
 		return r.observingPhrase()
-	case r.serving.RedeployingPrevious && !r.status.Phase.IsHalted():
-		return r.candidate.WaitForRedeployment().Problem
+	case r.Promoted.TargetIsRedeploying && !r.status.Phase.IsHalted():
+		return r.Candidate.WaitForRedeployment().Problem
 	case r.status.Phase == v1alpha2.PhaseAwaitingApproval && len(blockers) > 0:
 		return r.gatePhrase()
 	case r.status.Phase == v1alpha2.PhaseTesting && r.awaitsPreviews(r.status.Candidate):
@@ -79,11 +83,11 @@ func (r *report) gatePhrase() string {
 
 // observingPhrase says what the Release waits for in the phase Observing.
 func (r *report) observingPhrase() string {
-	if sw := r.status.Switch; sw != nil && r.traffic.IsOverlapping() {
+	if sw := r.status.Switch; sw != nil && r.Traffic.IsOverlapping() {
 		return fmt.Sprintf("%s in which the Services select both colors", wording.Seconds(sw.OverlapSeconds))
 	}
 	phrase := r.endOfObservationPhrase()
-	if r.candidate.MayContinue() && r.serving.RollbackTarget() != nil && !r.status.Active.Irreversible {
+	if r.Candidate.MayContinue() && r.Promoted.Target(r.in).Readiness == promoted.Warm && !r.status.Active.Irreversible {
 		return phrase + " (the next revision starts afterward, or after a rollback)"
 	}
 	return phrase
@@ -92,31 +96,33 @@ func (r *report) observingPhrase() string {
 // endOfObservationPhrase says what has to happen before the observation ends.
 func (r *report) endOfObservationPhrase() string {
 	active := r.status.Active
-	inconclusive := r.serving.Checks.First(active.Digest, v1alpha2.CheckInconclusive)
+	inconclusive := r.Promoted.Checks.First(active.Digest, v1alpha2.CheckInconclusive)
 	timeIsOver := active.ObservedSeconds == active.ObservationSeconds
+	skippedCheck := observation.RequiredCheckWithoutPods(r.in, r.Promoted, r.InPlace)
+	unroutedService := routing.ServiceWithoutActivePods(r.in, active)
 	switch {
 	case r.in.IsScaledToZero():
 		return "the Release to be scaled up, because time without Pods does not count as observation"
-	case r.serving.RequiredCheckWithoutPods() != "":
-		return "the workload of check " + r.serving.RequiredCheckWithoutPods() + " to be scaled up, because a policy requires that check"
-	case r.serving.ServiceWithoutActivePods() != "":
-		return "Service " + r.serving.ServiceWithoutActivePods() +
+	case skippedCheck != "":
+		return "the workload of check " + skippedCheck + " to be scaled up, because a policy requires that check"
+	case unroutedService != "":
+		return "Service " + unroutedService +
 			" to select the active Pods, because time without requests does not count"
 	case active.FailureTime != nil:
 		return fmt.Sprintf("the failing revision%s to recover, or a rollback", r.in.InColorPhrase(active.Color))
 	case inconclusive != nil:
 		return fmt.Sprintf("a result of check %s to continue the observation", inconclusive.Name)
-	case r.serving.InPlace.WaitingFor != "":
-		return r.serving.InPlace.WaitingFor
-	case (timeIsOver || active.Irreversible) && r.serving.AwaitsOpenConnections():
+	case r.InPlace.WaitingFor != "":
+		return r.InPlace.WaitingFor
+	case (timeIsOver || active.Irreversible) && standby.AwaitsOpenConnections(r.in, r.Promoted):
 		return "open connections to leave the previous Pods"
 	case r.lacksSomePods(active.Color):
 		return fmt.Sprintf("%s of observation, and more Pods of %s%s",
 			wording.Seconds(active.ObservationSeconds), active.Color, r.in.TroubleSuffix(active.Color))
-	case timeIsOver && r.serving.JobCheckInState(v1alpha2.CheckRunning) != "":
-		return "the Job of check " + r.serving.JobCheckInState(v1alpha2.CheckRunning)
-	case timeIsOver && r.serving.Health.StartingPod != "":
-		return fmt.Sprintf("Pod %s to become ready", r.serving.Health.StartingPod)
+	case timeIsOver && observation.RunningJobCheck(r.Promoted) != "":
+		return "the Job of check " + observation.RunningJobCheck(r.Promoted)
+	case timeIsOver && r.Observation.Active.StartingPod != "":
+		return fmt.Sprintf("Pod %s to become ready", r.Observation.Active.StartingPod)
 	}
 	return fmt.Sprintf("%s of observation", wording.Seconds(active.ObservationSeconds))
 }
@@ -137,11 +143,11 @@ func (r *report) activeRevisionPhrase() string {
 	case r.lacksSomePods(active.Color):
 		return fmt.Sprintf("more Pods of %s%s", active.Color, r.in.TroubleSuffix(active.Color))
 	case len(r.status.BreakGlassReviews) > 0:
-		return r.gate.WaitForReview().Problem
+		return r.Gate.WaitForReview().Problem
 	case r.firstFault() != nil:
 		return r.firstFault().Problem
-	case r.serving.InPlace.Outage != "" && !r.isUnavailable():
-		return r.serving.InPlace.WaitingFor
+	case r.InPlace.Outage != "" && !r.isUnavailable():
+		return r.InPlace.WaitingFor
 	}
 	return ""
 }

@@ -86,6 +86,11 @@ func (t *State) CanceledSwitchMayStillRoute() bool {
 	return !t.in.HasPassed(t.canceledSwitchRoutesUntil())
 }
 
+// CanceledSwitchIsHarmless reports whether no slow process can still write a canceled switch, and no such write still has an effect.
+func (t *State) CanceledSwitchIsHarmless() bool {
+	return t.AllCanceledSwitchesAreFenced() && !t.CanceledSwitchMayStillRoute()
+}
+
 // canceledSwitchRoutesUntil returns when CanceledSwitchMayStillRoute becomes false, or zero. The correction of a selector
 // uses an epoch, so the Release then has a larger epoch than its last switch.
 func (t *State) canceledSwitchRoutesUntil() time.Time {

@@ -15,9 +15,8 @@ import (
 
 // ManageServices takes ownership of the Services in the spec, and orphans those that
 // the Release no longer needs. It waits while a switch is in progress or requested.
-func ManageServices(t State, routes effect.Routes, request *effect.SwitchRequest) State {
-	t.active = routes.Active
-	t.switchIsRequested = request != nil
+func ManageServices(t State, active *v1alpha2.ActiveStatus, adopted *v1alpha2.AdoptedStatus) State {
+	t.active = active
 	t.deleteStaleSlices() // a rollback would otherwise wait for them
 	if t.IsSwitching() {
 		return t
@@ -26,7 +25,7 @@ func ManageServices(t State, routes effect.Routes, request *effect.SwitchRequest
 	t.takeBackServices()
 	t.withholdReservedServices()
 	if len(t.in.SpecProblems) == 0 && !t.in.AwaitsAdoption() && t.in.WorkloadBesideAdopted == "" {
-		t.takeOwnership(routes.Adopted)
+		t.takeOwnership(adopted)
 		t.orphanServices()
 	}
 	t.manageRemovals()

@@ -11,6 +11,7 @@ import (
 	"github.com/countersign/countersign/api/v1alpha2"
 	"github.com/countersign/countersign/internal/rollout/effect"
 	"github.com/countersign/countersign/internal/rollout/internal/text"
+	"github.com/countersign/countersign/internal/rollout/world"
 	"github.com/countersign/countersign/internal/text/wording"
 )
 
@@ -68,9 +69,9 @@ func (t *State) awaitsNoService(sw *v1alpha2.SwitchStatus) bool {
 }
 
 // SomeServicesHaveSwitched reports whether some Services already select the target of the switch in progress.
-func (t *State) SomeServicesHaveSwitched(routes effect.Routes) bool {
+func (t *State) SomeServicesHaveSwitched(active *v1alpha2.ActiveStatus) bool {
 	withRoutes := *t
-	withRoutes.active = routes.Active
+	withRoutes.active = active
 	_, some := withRoutes.switchedServices(t.Switch)
 	return some
 }
@@ -171,6 +172,17 @@ func (t *State) CanReach(color v1alpha2.Color) bool {
 // HasJustLeft reports whether traffic left a color so recently that nodes may still send some.
 func (t *State) HasJustLeft(color v1alpha2.Color) bool {
 	return !t.in.HasPassed(t.forwardsUntil()) && *t.Switch.From == color
+}
+
+// EndOfAbortDelay returns when the Pods of a revision may terminate that has failed at some time. Proxies need the delay to drop
+// these Pods. With an overlap, they begin only at the second switch, so the delay counts from there.
+func (t *State) EndOfAbortDelay(since time.Time) time.Time {
+	sw := t.Switch
+	hasEndedOverlap := sw != nil && sw.Reason == v1alpha2.SwitchEndOverlap && sw.PatchTime != nil
+	if hasEndedOverlap && sw.PatchTime.After(since) {
+		since = sw.PatchTime.Time
+	}
+	return since.Add(world.Seconds(t.in.AbortDelaySeconds()))
 }
 
 // forwardsUntil returns until when nodes may send traffic to the color that the last switch left, or zero.

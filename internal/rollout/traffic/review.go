@@ -141,8 +141,7 @@ func (t *State) updatePendingReviews() {
 			continue
 		}
 
-		t.out.WakeBy(pending.DueTime.Time)
-		if !pending.Overdue && t.in.HasPassed(pending.DueTime.Time) {
+		if t.out.IsDue(pending.DueTime.Time) && !pending.Overdue {
 			pending.Overdue = true
 			t.out.RecordWarningEvent(effect.EventReviewOverdue, fmt.Sprintf(
 				"The review of the break-glass by %s (%q) is overdue. To review it: %s",

@@ -21,7 +21,7 @@ import (
 // beginSwitch puts a new switch into the status, where it replaces a switch that is in progress. The operator writes the status
 // before any Service, so that it can resume the switch after a crash.
 func (t *State) beginSwitch(request effect.SwitchRequest) {
-	if replaced := t.PatchingSwitch(); replaced != nil && replaced.Reason.Promotes() {
+	if replaced := t.UnfinishedPromotion(); replaced != nil {
 		if _, some := t.switchedServices(replaced); some {
 			t.addToHistory(replaced) // its revision had traffic
 		}

@@ -43,6 +43,7 @@
 package traffic
 
 import (
+	"cmp"
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha2"
@@ -66,13 +67,13 @@ type State struct {
 	PendingReviews []v1alpha2.PendingReview
 	// CompletedSwitch is the switch that reached its last Service in this decision, or nil.
 	CompletedSwitch *v1alpha2.SwitchStatus
+	// Request is the switch that starts at the end of this decision, or nil.
+	Request *effect.SwitchRequest
 	// ColorToReread is the color that gets traffic next, if its Pods are new. The reconciler reads them from the API server first.
 	ColorToReread v1alpha2.Color
 
 	// active is the revision whose Services follow every switch.
 	active *v1alpha2.ActiveStatus
-	// switchIsRequested is true if a switch starts at the end of this decision.
-	switchIsRequested bool
 	// takingOwnership is true when this decision takes ownership of a Service.
 	takingOwnership bool
 	// narrowingSelectors is true while a Service has yet to select only the Pods of the adopted Deployment.
@@ -119,10 +120,16 @@ func Resume(in *world.World) State {
 	return t
 }
 
+// RequestSwitch notes a request, which can be nil. The first request of a decision wins.
+func RequestSwitch(t State, request *effect.SwitchRequest) State {
+	t.Request = cmp.Or(t.Request, request)
+	return t
+}
+
 // RunSwitch starts the requested switch, if there is one, and continues the one in progress. No other function
 // moves traffic. validUntil is when a promotion expires.
-func RunSwitch(t State, routes effect.Routes, request *effect.SwitchRequest, validUntil time.Time) State {
-	if request == nil && t.PatchingSwitch() == nil {
+func RunSwitch(t State, active *v1alpha2.ActiveStatus, validUntil time.Time) State {
+	if t.Request == nil && t.PatchingSwitch() == nil {
 		return t
 	}
 
@@ -131,9 +138,9 @@ func RunSwitch(t State, routes effect.Routes, request *effect.SwitchRequest, val
 	t.FillStatus(&before)
 	t.copyFrom(&before)
 
-	t.active = routes.Active
-	if request != nil {
-		t.beginSwitch(*request)
+	t.active = active
+	if t.Request != nil {
+		t.beginSwitch(*t.Request)
 	}
 	t.renumberIfServiceChanged(t.Switch)
 	t.shiftTraffic(t.Switch, validUntil)
@@ -161,7 +168,18 @@ func (t *State) PatchingSwitch() *v1alpha2.SwitchStatus {
 }
 
 // IsSwitching reports whether traffic moves, or will at the end of this decision.
-func (t *State) IsSwitching() bool { return t.switchIsRequested || t.PatchingSwitch() != nil }
+func (t *State) IsSwitching() bool { return t.Request != nil || t.PatchingSwitch() != nil }
+
+// IsSettled reports whether the endpoints have followed the last switch, and no other switch is about to start.
+func (t *State) IsSettled() bool { return t.Request == nil && t.SwitchInFlight() == nil }
+
+// UnfinishedPromotion returns the PatchingSwitch if it is a promotion, or nil.
+func (t *State) UnfinishedPromotion() *v1alpha2.SwitchStatus {
+	if sw := t.PatchingSwitch(); sw != nil && sw.Reason.Promotes() {
+		return sw
+	}
+	return nil
+}
 
 // IsRollingBack reports whether a rollback is in progress.
 func (t *State) IsRollingBack() bool {

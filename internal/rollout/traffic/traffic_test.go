@@ -246,7 +246,7 @@ func TestServiceInAnOverlap(t *testing.T) {
 // tables builds the stage. It shares its fields with the Case, so that a step can name them.
 var tables = Tables[*State](func(p *Case) *State {
 	t := FromStatus(p.World)
-	t.Switch, t.active, t.switchIsRequested = p.Status.Switch, p.Status.Active, p.Move != nil
+	t.Switch, t.active, t.Request = p.Status.Switch, p.Status.Active, p.Move
 	return &t
 })
 

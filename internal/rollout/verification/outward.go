@@ -36,7 +36,7 @@ func (v *State) findServiceThatLeadsElsewhere() *effect.Wait {
 			return effect.NewWait(v1alpha2.ReasonServiceUnsupported, "Service %s gets no traffic, because it %s", svc.Name, svc.Unsupported)
 		}
 		elsewhere := v.in.WhereElseLeads(svc)
-		wasPromotedElsewhere := svc.ReservedFor != "" && svc.ReservedFor != v.in.Release.Name // Stage serving warns of that.
+		wasPromotedElsewhere := svc.ReservedFor != "" && svc.ReservedFor != v.in.Release.Name // Stage routing warns of that.
 		if !active.Reserves(svc.Name) || elsewhere == "" || wasPromotedElsewhere {
 			continue
 		}

@@ -34,9 +34,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/sets"
 
 	"github.com/countersign/countersign/api/v1alpha2"
-	"github.com/countersign/countersign/internal/rollout/candidate"
 	"github.com/countersign/countersign/internal/rollout/effect"
-	"github.com/countersign/countersign/internal/rollout/serving"
 	"github.com/countersign/countersign/internal/rollout/traffic"
 	"github.com/countersign/countersign/internal/rollout/world"
 	"github.com/countersign/countersign/internal/workload/endpoints"
@@ -73,12 +71,12 @@ func (v *State) Output() effect.Output { return v.out }
 // FillStatus sets the fields of the status that this stage owns.
 func (v *State) FillStatus(status *v1alpha2.ReleaseStatus) { status.PodContent = v.status.PodContent }
 
-// Verify updates the ledger, and checks each Pod against it. gateIsClosed is true if the candidate must not run approved code.
-func Verify(in *world.World, services traffic.State, active serving.State, cand candidate.State, gateIsClosed bool) State {
+// Verify updates the ledger, and checks each Pod against it. next has the status of the earlier stages. gateIsClosed is true if
+// the candidate must not run approved code.
+func Verify(in *world.World, services traffic.State, next v1alpha2.ReleaseStatus, gateIsClosed bool) State {
 	v := FromStatus(in)
-	services.FillStatus(&v.status)
-	active.FillStatus(&v.status)
-	cand.FillStatus(&v.status)
+	next.PodContent = v.status.PodContent
+	v.status = next
 
 	if completed := services.CompletedSwitch; completed != nil {
 		v.forgetContentWithoutPods()

@@ -10,9 +10,7 @@ import (
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha2"
-	"github.com/countersign/countersign/internal/rollout/candidate"
 	"github.com/countersign/countersign/internal/rollout/effect"
-	"github.com/countersign/countersign/internal/rollout/serving"
 	"github.com/countersign/countersign/internal/rollout/traffic"
 	"github.com/countersign/countersign/internal/rollout/world"
 )
@@ -60,8 +58,7 @@ func onlyXOutlivesItsDeployment(p *Case) {
 func verify(p *Case) State {
 	services := traffic.FromStatus(p.World)
 	services.CompletedSwitch = p.Landed
-	active := serving.FromStatus(p.World, services)
-	return Verify(p.World, services, active, candidate.FromStatus(p.World, services, active), false)
+	return Verify(p.World, services, *p.Release.Status.DeepCopy(), false)
 }
 
 // checkRows compares the writes and reports, followed by what the ledger says about the content x.

@@ -6,6 +6,7 @@ package stagetest
 import (
 	"strings"
 	"time"
+	"unicode"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -394,4 +395,72 @@ var FailedProbe = []world.Fault{{Container: "app", Cause: "The readiness probe f
 // Crashed returns the faults of a Pod whose container waits for its restart.
 func Crashed(exits int32) []world.Fault {
 	return []world.Fault{{Container: "app", Cause: "Container app ended with exit code 1", Exits: exits, ExitCode: 1}}
+}
+
+func LiveCheck(state v1alpha2.CheckState) func(*Case) {
+	return func(p *Case) {
+		p.Status.Active.PostPromotion = []v1alpha2.Check{{Name: "live"}}
+		p.CheckResults = []world.CheckResult{{Stage: v1alpha2.StagePostPromotion, Name: "live", Digest: "d1", State: state, At: Noon}}
+	}
+}
+
+// GreenHas gives the previous revision a Pod for each letter. Capital letters are ready. A, B and C had the traffic, and the other
+// Pods are successors.
+func GreenHas(letters string) func(*Case) {
+	return func(p *Case) {
+		green := &p.Green
+		sample := green.Pods[0]
+		green.Pods = nil
+		green.Ready = 0
+		for _, letter := range letters {
+			pod := sample
+			pod.Name = string(letter)
+			pod.Ready = unicode.IsUpper(letter)
+			pod.CreationTime = Ago(20).Time
+			if letter <= 'C' {
+				pod.CreationTime = Ago(5000).Time
+			}
+			if pod.Ready {
+				green.Ready++
+			}
+			green.Pods = append(green.Pods, pod)
+		}
+		green.Replicas = int32(len(letters))
+		green.Total = green.Replicas
+		green.Updated = green.Replicas
+		green.Available = green.Ready
+	}
+}
+
+func GreenPodFails(i int) func(*Case) {
+	return func(p *Case) {
+		p.Green.Pods[i].Ready = false
+		p.Green.Pods[i].Faults = FailedProbe
+	}
+}
+
+// Counted makes the last checkpoint some seconds old, with 20 seconds before it.
+func Counted(seconds time.Duration) func(*Case) {
+	return func(p *Case) { p.Status.Active.ObservedSeconds, p.Status.Active.ObservedTime = 20, MicroAgo(seconds) }
+}
+
+func RestartOpen(p *Case) {
+	p.Status.Active.Restart = &v1alpha2.RestartStatus{Number: 1, Mark: 1, RequestTime: *Ago(10)}
+}
+
+// WithWorker is a Release whose active in-place workload mail comes from an object that the operator has paused.
+func WithWorker(p *Case) {
+	p.Sources = []world.Source{{Workload: "mail", Name: "mail", Hash: "h", Labeled: true, Paused: true, StatusIsCurrent: true}}
+	Referencing(p)
+	p.Release.Spec.Workloads = append(p.Release.Spec.Workloads, v1alpha2.WorkloadRef{Name: "mail", Strategy: v1alpha2.InPlace})
+	ActiveStored(p)
+	worker := v1alpha2.Workload{Kind: v1alpha2.Deployment, Name: "mail", Strategy: v1alpha2.InPlace, Source: "mail"}
+	p.Revisions[0].Stored.Workloads = append(p.Revisions[0].Stored.Workloads, worker)
+	p.Status.InPlaceWorkloads = []v1alpha2.InPlaceStatus{{Kind: v1alpha2.Deployment, Name: "mail"}}
+}
+
+// WorkerUnpromoted removes mail from the active revision.
+func WorkerUnpromoted(p *Case) {
+	p.Status.InPlaceWorkloads = nil
+	p.Revisions[0].Stored.Workloads = p.Revisions[0].Stored.Workloads[:1]
 }
