@@ -7,6 +7,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"regexp"
 
 	appsv1 "k8s.io/api/apps/v1"
 	autoscalingv1 "k8s.io/api/autoscaling/v1"
@@ -41,6 +42,8 @@ type modelClient struct {
 	cache    *lagging
 	faults   interceptor
 	isDryRun bool
+	// onChange is optional. It sees each request that deletes an object, or patches its spec.
+	onChange func(key)
 }
 
 var _ client.Client = &modelClient{}
@@ -136,15 +139,24 @@ func (c *modelClient) patch(o client.Object, p client.Patch, status bool) error 
 	if status {
 		what += " status"
 	}
+	if c.onChange != nil && !c.isDryRun && patchesSpec(data) {
+		c.onChange(keyOf(o))
+	}
 	return c.write(what, o, func() (client.Object, error) {
 		return c.server.patch(c.actor, keyOf(o), p.Type(), data, status)
 	})
 }
 
+// patchesSpec matches a JSON patch of the spec or the replicas, and a merge patch of the replicas.
+var patchesSpec = regexp.MustCompile(`"path":"/spec(/replicas)?"|"spec":\{"replicas":\d+\}`).Match
+
 // Delete implements client.Writer.
 func (c *modelClient) Delete(_ context.Context, o client.Object, opts ...client.DeleteOption) error {
 	var d client.DeleteOptions
 	d.ApplyOptions(opts)
+	if c.onChange != nil {
+		c.onChange(keyOf(o))
+	}
 	return c.write("delete "+keyOf(o).String(), nil, func() (client.Object, error) {
 		err := c.server.remove(c.actor, keyOf(o), d.Preconditions)
 		if err != nil || kindOf(o) != kindPod || d.GracePeriodSeconds == nil {

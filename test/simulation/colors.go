@@ -11,7 +11,6 @@ import (
 	"strings"
 
 	appsv1 "k8s.io/api/apps/v1"
-	"k8s.io/apimachinery/pkg/api/equality"
 
 	"github.com/countersign/countersign/api/v1alpha2"
 )
@@ -88,20 +87,14 @@ func inOrder[K cmp.Ordered, V any](m map[K]V) iter.Seq2[K, V] {
 	}
 }
 
-// writtenOnce checks that each color has one owner: a reconciliation scales, deletes or rewrites a blue/green Deployment at most once.
-func (o *oracle) writtenOnce(r record) {
-	if !isOperator(r.actor) || colorOf(r.key.Name) == "" {
+// requestsChange checks that each color has one owner: a reconciliation scales, deletes or rewrites a blue/green Deployment at most once.
+// It judges requests, because the preconditions of a second write would fail.
+func (o *operator) requestsChange(k key) {
+	if k.kind != kindDeployment || colorOf(k.Name) == "" {
 		return
 	}
-	before, existed := r.before.(*appsv1.Deployment)
-	after, exists := r.after.(*appsv1.Deployment)
-	isKept := existed && exists && before.DeletionTimestamp.Equal(after.DeletionTimestamp)
-	if isKept && equality.Semantic.DeepEqual(before.Spec, after.Spec) {
-		return
+	if slices.Contains(o.run.wroteDeployments, k.Name) {
+		o.sim.violate("I2", "%s writes Deployment %s twice in one decision", o.name, k.Name)
 	}
-	run := o.sim.operatorNamed(r.actor).run
-	if slices.Contains(run.wroteDeployments, r.key.Name) {
-		o.sim.violate("I2", "%s writes Deployment %s twice in one decision", r.actor, r.key.Name)
-	}
-	run.wroteDeployments = append(run.wroteDeployments, r.key.Name)
+	o.run.wroteDeployments = append(o.run.wroteDeployments, k.Name)
 }

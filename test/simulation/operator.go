@@ -130,7 +130,7 @@ func (s *sim) startOperator() *operator {
 		verifier, hasher = receipt.NewVerifier(), configcopy.Hasher{}
 	}
 	o.reconciler = &release.Reconciler{
-		Client: &modelClient{actor: o.name, server: s.server, cache: o.cache, faults: o},
+		Client: &modelClient{actor: o.name, server: s.server, cache: o.cache, faults: o, onChange: o.requestsChange},
 		Live:   &modelClient{actor: o.name, server: s.server, faults: o},
 		Slices: foreignSlices{&modelClient{cache: o.cache}},
 		Checks: o.runner, Verifier: verifier, Hasher: hasher, Memory: &observe.Memory{}, Cluster: clusterID, Now: s.now, Reporter: o,

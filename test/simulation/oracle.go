@@ -263,7 +263,6 @@ func (o *oracle) observe(r record) {
 	case kindService:
 		o.observeService(r)
 	case kindDeployment:
-		o.writtenOnce(r)
 		o.observeDeployment(r)
 	case kindCronJob:
 		o.observePart(r)
