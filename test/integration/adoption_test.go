@@ -189,7 +189,10 @@ func TestAdoptionNamesAPrunedServiceAccount(t *testing.T) {
 	s.Apply(t, "dev", withAccount)
 	s.awaitField(t, "deployments", "shop", "status.observedGeneration", int64(2))
 	s.arrive(t)
-	s.Apply(t, "dev", s.web(t, "v2", "settings-red"))
+	s.AwaitTested(t)
+	withDefault := s.web(t, "v2", "settings-red")
+	set("spec.template.spec.serviceAccountName", "default")(withDefault)
+	s.Apply(t, "dev", withDefault)
 	s.delete(t, account)
 
 	rel := s.Await(t, "the status names the ServiceAccount", func(r *v1alpha2.Release) bool {

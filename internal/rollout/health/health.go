@@ -1,7 +1,7 @@
 // Copyright The Countersign Authors.
 // SPDX-License-Identifier: Apache-2.0
 
-// Package health is the rollback policy. It is pure, and treats both revisions and all workloads alike:
+// Package health is the rollback policy. It is pure, and judges both revisions and all workloads with the same functions:
 //
 //	previous := health.Assess(in, previousRevision, activeRevision)
 //	active := health.Assess(in, activeRevision, previousRevision)
