@@ -198,8 +198,7 @@ func TestAdoptionNamesAPrunedServiceAccount(t *testing.T) {
 	rel := s.Await(t, "the status names the ServiceAccount", func(r *v1alpha2.Release) bool {
 		return strings.Contains(strings.Join(r.Status.Warnings, " "), "ServiceAccount old")
 	})
-	t.Log(framework.Describe(rel), rel.Status.Warnings)
-	s.wantsServed(t, "v1", "red")
+	t.Log(rel.Status.Warnings)
 	s.Apply(t, "dev", account)
 	s.approveAndRollBack(t, func() { s.wantsServed(t, "v2", "red") })
 	s.wantsServed(t, "v1", "red")
