@@ -110,7 +110,7 @@ linters:
           deny: *ours
           allow: [*api, *internal, &cmd github.com/countersign/countersign/cmd]
     staticcheck:
-      dot-import-whitelist: [github.com/countersign/countersign/internal/rollout/internal/stagetest]
+      dot-import-whitelist: [github.com/countersign/countersign/internal/rollout/stagetest]
       # ST1005 wants errors in lower case. Here, people read them as sentences. QF1001 rewrites
       # conditions that say what is forbidden.
       checks: [all, -QF1001, -ST1000, -ST1003, -ST1005, -ST1016]

@@ -122,7 +122,7 @@ const (
 	// changes.
 	ConfigAuthorsAnnotation = "receipts.countersign.dev/config-authors"
 
-	// VotePrefix is the annotation key prefix of an approval or rejection. The rest of the key, its slot, belongs
+	// VotePrefix is the annotation key prefix of an approval or rejection. The rest of the key, its suffix, belongs
 	// to one approver.
 	VotePrefix = "approvals.countersign.dev/"
 	// ReceiptPrefix is the key prefix of the signature that the webhook writes for the vote with

@@ -124,7 +124,7 @@ type ReleaseStatus struct {
 	// candidate repeats one of these changes, the authors of that change are its authors too.
 	RolledBackChanges []AuthoredChange `json:"rolledBackChanges,omitempty" status:"internal"`
 	// setbacks lists the rollbacks, vetoes and failed tests since the last revision that passed its observation, at most 8 of each kind.
-	Setbacks []Setback `json:"setbacks,omitempty" status:"internal"`
+	FailedAttempts []FailedAttempt `json:"setbacks,omitempty" status:"internal"`
 	// unlistedServices lists the protected Services that spec.services no longer has. The users who removed them are authors of
 	// each candidate, until a promotion ends the protection.
 	UnlistedServices []UnlistedService `json:"unlistedServices,omitempty" status:"internal"`
@@ -445,7 +445,7 @@ type ActiveStatus struct {
 
 	// restored is true if a user reinstated the revision after a rollback. It cannot be reinstated
 	// again.
-	Restored bool `json:"restored,omitempty" status:"internal"`
+	Reinstated bool `json:"restored,omitempty" status:"internal"`
 	// observedSeconds is the number of seconds for which the operator saw the revision healthy.
 	// The operator updates it in the middle of the observation, and at its end. A failure resets it to 0.
 	ObservedSeconds int32 `json:"observedSeconds,omitempty" status:"internal"`

@@ -177,7 +177,7 @@ type LeftMemory struct {
 	RolledBackChanges []AuthoredChange `json:"rolledBackChanges,omitempty"`
 	// setbacks lists the rollbacks, vetoes and failed tests since the last successful release.
 	// +optional
-	Setbacks []Setback `json:"setbacks,omitempty"`
+	FailedAttempts []FailedAttempt `json:"setbacks,omitempty"`
 }
 
 // ReleaseIndexList is a list of ReleaseIndexes.

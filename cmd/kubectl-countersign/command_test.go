@@ -171,7 +171,7 @@ func (s *terminal) tamper(t *testing.T) {
 	}
 }
 
-func TestSlotOfTheVoter(t *testing.T) {
+func TestKeyOfTheVoter(t *testing.T) {
 	s := sit(t, scene(t, "waiting"))
 	digest := s.release(t).Status.Candidate.Digest
 	s.person = view.Person{User: "alice@elsewhere.example.com"} // another user owns the slot alice

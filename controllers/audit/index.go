@@ -23,7 +23,7 @@ const (
 const (
 	policyPrefix     = "Policy/"
 	keysSubject      = "Keys"
-	gateSubject      = "Gate"
+	selfTestSubject  = "Gate"
 	droppedSubject   = "Dropped"
 	restoreSubject   = "Restore"
 	inventorySubject = "Inventory"
@@ -89,8 +89,8 @@ func stateOf(r *record.Record) (subject, state string) {
 			ids = append(ids, key.ID)
 		}
 		return keysSubject, strings.Join(ids, " ")
-	case record.ControlGate:
-		return gateSubject, strconv.FormatBool(c.Verified)
+	case record.ControlSelfTest:
+		return selfTestSubject, strconv.FormatBool(c.Verified)
 	case record.ControlRestore:
 		return restoreSubject, c.Name
 	case record.ControlDropped:

@@ -64,7 +64,7 @@ func (k *Keeper) collectInventory(ctx context.Context) ([]*record.Inventory, err
 	}
 
 	chunks := []*record.Inventory{{Keys: k.Chain.currentKeys()}}
-	chunkWithRoom := func() *record.Inventory {
+	openChunk := func() *record.Inventory {
 		last := chunks[len(chunks)-1]
 		if len(last.Active)+len(last.Others) == entriesPerRecord {
 			last.Continues = true
@@ -85,7 +85,7 @@ func (k *Keeper) collectInventory(ctx context.Context) ([]*record.Inventory, err
 			r := &releases.Items[j]
 			releaseNames = append(releaseNames, r.Name)
 			if r.Status.Active != nil {
-				chunk := chunkWithRoom()
+				chunk := openChunk()
 				chunk.Active = append(chunk.Active, record.Active{
 					Release: record.Release{Namespace: namespace, Name: r.Name, UID: string(r.UID)},
 					Digest:  r.Status.Active.Digest,
@@ -102,7 +102,7 @@ func (k *Keeper) collectInventory(ctx context.Context) ([]*record.Inventory, err
 			return nil, err
 		}
 		for _, name := range slices.Sorted(maps.Keys(others)) {
-			chunk := chunkWithRoom()
+			chunk := openChunk()
 			chunk.Others = append(chunk.Others, record.Other{Namespace: namespace, Name: name, Images: others[name]})
 		}
 	}

@@ -47,8 +47,8 @@ type Keeper struct {
 	Pods client.Reader
 	// Scope has the watched namespaces. Defaults to all.
 	Scope scope.Scope
-	// Gate returns the result of the self-test.
-	Gate func() world.SelfTest
+	// SelfTest returns the result of the self-test.
+	SelfTest func() world.SelfTest
 	// Verifier verifies who changed a policy.
 	Verifier *receipt.Verifier
 	// Deletions is receipt.PolicyDeletionsConfigMap, which says who deleted a policy.
@@ -65,7 +65,7 @@ type Keeper struct {
 	// pendingPolicies are the changes that wait for their records, oldest first.
 	pendingPolicies []policyChange
 
-	gate gateHistory
+	selfTest selfTestHistory
 	// lastFullReason says why the chain was full at the last call of OnFullChanged. It is empty if the chain had capacity.
 	lastFullReason string
 	// pendingInventory has the content of the inventory records that are not written yet.
@@ -249,8 +249,8 @@ func (k *Keeper) recordControl(ctx context.Context) error {
 	if err := k.recordPendingPolicies(ctx); err != nil {
 		return err
 	}
-	recordedIntact := k.Chain.latestOf(gateSubject).state != "false"
-	if change := k.gate.observe(k.Gate(), recordedIntact, k.Chain.Now()); change != nil {
+	recordedAsPassed := k.Chain.latestOf(selfTestSubject).state != "false"
+	if change := k.selfTest.observe(k.SelfTest(), recordedAsPassed, k.Chain.Now()); change != nil {
 		if err := k.appendIfChanged(ctx, newControlRecord(*change)); err != nil {
 			return err
 		}
@@ -288,10 +288,10 @@ func (k *Keeper) recordPendingPolicies(ctx context.Context) error {
 	}
 }
 
-// gateHistory is what this process has seen of the gate.
-type gateHistory struct {
-	// `intact` says whether the gate passes its self-test.
-	intact bool
+// selfTestHistory is what this process has seen of the gate.
+type selfTestHistory struct {
+	// passed says whether the gate passes its self-test.
+	passed bool
 	// since is when the gate got this state.
 	since time.Time
 	// firstSeen is when this process first observed the gate.
@@ -301,20 +301,20 @@ type gateHistory struct {
 // observe returns the record that the gate needs, or nil. Restarts and overload change the state of the gate for a moment,
 // so a new state has to last for settleTime. But a failed self-test gets its record immediately, unless the process has
 // just started, because an installation may not be complete yet.
-func (h *gateHistory) observe(gate world.SelfTest, recordedIntact bool, now time.Time) *record.Control {
+func (h *selfTestHistory) observe(selfTest world.SelfTest, recordedAsPassed bool, now time.Time) *record.Control {
 	if h.firstSeen.IsZero() {
 		h.firstSeen = now
 		h.since = now
 	}
-	if gate.Intact != h.intact {
-		h.intact = gate.Intact
+	if selfTest.Passed != h.passed {
+		h.passed = selfTest.Passed
 		h.since = now
 	}
-	if gate.Intact == recordedIntact {
+	if selfTest.Passed == recordedAsPassed {
 		return nil
 	}
 
-	failedSelfTest := !gate.Intact && !gate.Untested
+	failedSelfTest := !selfTest.Passed && !selfTest.Untested
 	justStarted := now.Sub(h.firstSeen) < settleTime
 	isUrgent := failedSelfTest && !justStarted
 	hasSettled := now.Sub(h.since) >= settleTime
@@ -322,13 +322,13 @@ func (h *gateHistory) observe(gate world.SelfTest, recordedIntact bool, now time
 		return nil
 	}
 
-	why := gate.Why
-	if gate.Intact {
+	why := selfTest.Why
+	if selfTest.Passed {
 		why = "the gate passes its self-test"
 	}
 	return &record.Control{
-		Kind:     record.ControlGate,
-		Verified: gate.Intact,
+		Kind:     record.ControlSelfTest,
+		Verified: selfTest.Passed,
 		Message:  "Since " + h.since.UTC().Format(time.RFC3339) + ": " + why,
 	}
 }

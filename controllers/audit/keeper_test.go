@@ -24,7 +24,7 @@ import (
 )
 
 func TestGateRecords(t *testing.T) {
-	states := map[rune]world.SelfTest{'+': {Intact: true}, '?': {Untested: true}, '!': {}}
+	states := map[rune]world.SelfTest{'+': {Passed: true}, '?': {Untested: true}, '!': {}}
 	for _, c := range []struct {
 		name, every20Seconds string
 		want                 []bool
@@ -37,7 +37,7 @@ func TestGateRecords(t *testing.T) {
 		{"a flapping guard makes one", "++++!+!++!+!", []bool{false}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			var history gateHistory
+			var history selfTestHistory
 			var got []bool
 			recorded, now := true, time.Unix(1, 0)
 			for _, state := range c.every20Seconds {

@@ -167,7 +167,7 @@ func (k *Keeper) deleteThrough(ctx context.Context, through int64) error {
 func (c *Chain) repeatIfNeeded(ctx context.Context, subject string, through int64) error {
 	latest := c.latestOf(subject)
 	isExistingPolicy := strings.HasPrefix(subject, policyPrefix) && latest.state != ""
-	stillApplies := subject == keysSubject || subject == gateSubject || isExistingPolicy
+	stillApplies := subject == keysSubject || subject == selfTestSubject || isExistingPolicy
 	if !stillApplies || latest.number > through {
 		return nil
 	}

@@ -161,7 +161,7 @@ func (p *process) setUpOperator(ctx context.Context) error {
 
 	if err := (&release.Reconciler{
 		Verifier: ring.Verifier,
-		Gate:     tester,
+		SelfTest: tester,
 		Audit:    chain,
 		Hasher:   configcopy.NewHasher(configKey),
 		People:   p.people,

@@ -188,7 +188,7 @@ func (p *process) setUpAudit(ring *signingkey.Ring, tester *selftest.Tester, cha
 		Chain:         chain,
 		Cache:         p.mgr.GetCache(),
 		Pods:          caches.Live{Reader: p.direct},
-		Gate:          tester.State,
+		SelfTest:      tester.State,
 		OnFullChanged: changed,
 		Verifier:      ring.Verifier,
 		Deletions:     client.ObjectKey{Namespace: p.options.namespace, Name: receipt.PolicyDeletionsConfigMap},

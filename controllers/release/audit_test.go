@@ -87,7 +87,7 @@ func (r *rig) tryFor(seconds int) {
 // restart replaces the process of the operator.
 func (r *rig) restart() {
 	r.Reconciler = release.Reconciler{
-		Client: r.Client, Live: r.Live, Slices: r.Slices, Checks: r, Verifier: r.Verifier, Gate: r.Gate, Cluster: r.Cluster, Now: r.Now, Reporter: r,
+		Client: r.Client, Live: r.Live, Slices: r.Slices, Checks: r, Verifier: r.Verifier, SelfTest: r.SelfTest, Cluster: r.Cluster, Now: r.Now, Reporter: r,
 		Audit: &audit.Chain{Client: r.Client, Cluster: r.Cluster, Now: r.Now},
 	}
 }
@@ -101,7 +101,7 @@ func newColorlessRig(t *testing.T) *rig {
 	all := objects()
 	all[0].(*v1alpha2.Release).Spec.Services = nil
 	r := newRig(t, append(all, prodPolicy())...)
-	r.Verifier, r.Gate = receipt.NewVerifier(bobsSigner().Public()), &gate{}
+	r.Verifier, r.SelfTest = receipt.NewVerifier(bobsSigner().Public()), &fakeSelfTest{}
 	r.offer()
 	return r
 }
@@ -115,7 +115,7 @@ func (r *rig) offer() {
 
 // I22: The record comes between the commit and the Service, and costs no write of the status.
 func TestPromotionHasItsEvidence(t *testing.T) {
-	r := newApprovedRig(t, &gate{})
+	r := newApprovedRig(t, &fakeSelfTest{})
 	waited := r.release().Status.Candidate.GateTime
 	_, err := r.reconcile()
 	r.must(err)
@@ -128,24 +128,24 @@ func TestPromotionHasItsEvidence(t *testing.T) {
 	if len(st.Unrecorded) > 0 || sw.From != "" || sw.To != st.Switch.To.Digest || digest.OfContent(e.Content) != sw.To || waited == nil || !e.GateTime.Equal(waited.Time) {
 		t.Errorf("the record has %+v and %+v, and the status %+v", sw, e, st)
 	}
-	if got := fmt.Sprint(e.Policies, e.Authors, e.Required, len(e.Seats), len(sw.Images)); got != "[prod] [dev] 1 1 1" {
+	if got := fmt.Sprint(e.Policies, e.Authors, e.Required, len(e.Approvals), len(sw.Images)); got != "[prod] [dev] 1 1 1" {
 		t.Fatalf("the policies, authors, required seats, seats and images are %s", got)
 	}
 	if kept := e.PolicyContents; len(kept) != 1 || len(kept[0].Rules) != 1 || kept[0].Rules[0].Name != "qa" || kept[0].ValidFor != time.Hour {
 		t.Errorf("the record has the policies %+v", kept)
 	}
-	signed, err := receipt.Parse(e.Seats[0].Receipt)
+	signed, err := receipt.Parse(e.Approvals[0].Receipt)
 	r.must(err)
 	keys := receipt.NewVerifier(receipt.KeySet{Keys: e.Keys}.At(r.now).Trusted...)
-	if vote, err := keys.Verify(receipt.Vote, signed.Envelope); err != nil || vote.User != "bob" || vote.Digest != sw.To || e.Seats[0].Rule != "prod/qa" {
-		t.Errorf("the seat %+v proves %+v: %v", e.Seats[0], vote, err)
+	if vote, err := keys.Verify(receipt.Vote, signed.Envelope); err != nil || vote.User != "bob" || vote.Digest != sw.To || e.Approvals[0].Rule != "prod/qa" {
+		t.Errorf("the seat %+v proves %+v: %v", e.Approvals[0], vote, err)
 	}
 }
 
 // I22: The operator tries once, and then waits until the API server accepts records again.
 func TestNoRecordNoPromotion(t *testing.T) {
 	for name, start := range map[string]func(*testing.T) *rig{
-		"with Services":    func(t *testing.T) *rig { return newApprovedRig(t, &gate{}) },
+		"with Services":    func(t *testing.T) *rig { return newApprovedRig(t, &fakeSelfTest{}) },
 		"without Services": newColorlessRig,
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -167,8 +167,8 @@ func TestNoRecordNoPromotion(t *testing.T) {
 	}
 }
 
-func TestPromotionWaitsForRoom(t *testing.T) {
-	r := newApprovedRig(t, &gate{})
+func TestPromotionWaitsForCapacity(t *testing.T) {
+	r := newApprovedRig(t, &fakeSelfTest{})
 	chain := r.trouble()
 	chain.full = "The bucket is down"
 	r.tryFor(3)

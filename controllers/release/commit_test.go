@@ -47,7 +47,7 @@ func approvedByRBAC(t *testing.T, user string, changes ...func(*world.World)) *w
 		},
 		Protection: world.Protection{
 			Namespace: world.NamespaceInspection{Passed: true},
-			SelfTest:  world.SelfTest{Intact: true},
+			SelfTest:  world.SelfTest{Passed: true},
 		},
 		Operator: world.Operator{Cluster: "c1"},
 		Newest:   world.Newest{RevisionHash: "r1", SpecHash: "r1"},
@@ -93,15 +93,15 @@ func approvedByRBAC(t *testing.T, user string, changes ...func(*world.World)) *w
 		t.Fatalf("the candidate is %+v", c)
 	}
 	s.Votes = []approval.Vote{{
-		Slot: "bob", User: user, Groups: []string{"team"}, Decision: approval.Approve, Digest: c.Digest, At: s.Now, Permitted: []string{"p.owner"},
+		Suffix: "bob", User: user, Groups: []string{"team"}, Decision: approval.Approve, Digest: c.Digest, At: s.Now, Permitted: []string{"p.owner"},
 	}}
 	return s
 }
 
-// intactGate passes each test.
-type intactGate struct{ Gate }
+// passingSelfTest passes each test.
+type passingSelfTest struct{ SelfTester }
 
-func (intactGate) Try(context.Context) world.SelfTest { return world.SelfTest{Intact: true} }
+func (passingSelfTest) Try(context.Context) world.SelfTest { return world.SelfTest{Passed: true} }
 
 // decide returns the confirmed decision. The API server has only the candidate's Pod.
 func decide(ctx context.Context, authorizer Authorizer, w *world.World) (effect.Decision, error) {
@@ -117,7 +117,7 @@ func decide(ctx context.Context, authorizer Authorizer, w *world.World) (effect.
 	for _, container := range pod.Spec.Containers {
 		pod.Status.ContainerStatuses = append(pod.Status.ContainerStatuses, corev1.ContainerStatus{Name: container.Name, ImageID: container.Image})
 	}
-	r := &Reconciler{Authorizer: authorizer, Gate: intactGate{}, Live: fake.NewClientBuilder().WithObjects(pod).Build()}
+	r := &Reconciler{Authorizer: authorizer, SelfTest: passingSelfTest{}, Live: fake.NewClientBuilder().WithObjects(pod).Build()}
 	return r.confirm(ctx, *w, rollout.Decide(*w))
 }
 
@@ -170,7 +170,7 @@ func TestBreakGlassDoesNotWaitForRBAC(t *testing.T) {
 		s.Policies[0].BreakGlass = &approval.BreakGlass{Groups: []string{"oncall"}, ReviewWithin: time.Hour}
 	})
 	s.BreakGlassRequests = []approval.BreakGlassRequest{{
-		Slot: "erin", User: "erin", Groups: []string{"oncall"}, Digest: s.Votes[0].Digest, Ticket: "INC-1", Reason: "the shop is down", At: s.Now,
+		Suffix: "erin", User: "erin", Groups: []string{"oncall"}, Digest: s.Votes[0].Digest, Ticket: "INC-1", Reason: "the shop is down", At: s.Now,
 	}}
 	d, err := decide(t.Context(), rbac{}, s)
 	if err != nil || !d.Promotes() {

@@ -58,7 +58,7 @@ func (r *Reconciler) confirm(ctx context.Context, w world.World, d effect.Decisi
 		podsErr = observe.RereadPods(ctx, r.Live, &w)
 	}
 	if passesGate {
-		w.SelfTest = r.Gate.Try(ctx)
+		w.SelfTest = r.SelfTest.Try(ctx)
 	}
 	rbac.Wait()
 	if err := cmp.Or(votesErr, podsErr); err != nil {
@@ -67,7 +67,7 @@ func (r *Reconciler) confirm(ctx context.Context, w world.World, d effect.Decisi
 
 	confirmed := rollout.Decide(w)
 	confirmed.WakeBy(d.WakeAt)
-	if passesGate && !w.SelfTest.Intact {
+	if passesGate && !w.SelfTest.Passed {
 		confirmed.WakeBy(w.Now.Add(gateRetryDelay))
 	}
 	if reviewsErr != nil {

@@ -35,14 +35,14 @@ import (
 	"github.com/countersign/countersign/internal/workload/servicespec"
 )
 
-// gate was intact in the last periodic test. fault is the result of the test before a promotion, if that fails.
-type gate struct {
+// fakeSelfTest has passed the last periodic test. fault is the result of the test before a promotion, if that fails.
+type fakeSelfTest struct {
 	fault *world.SelfTest
 	tried int
 }
 
-func (g *gate) State() world.SelfTest { return world.SelfTest{Intact: true} }
-func (g *gate) Try(context.Context) world.SelfTest {
+func (g *fakeSelfTest) State() world.SelfTest { return world.SelfTest{Passed: true} }
+func (g *fakeSelfTest) Try(context.Context) world.SelfTest {
 	if g.tried++; g.fault != nil {
 		return *g.fault
 	}
@@ -84,14 +84,14 @@ func prodPolicy() *v1alpha2.ApprovalPolicy {
 }
 
 // newApprovedRig returns a rig whose next decision promotes the first candidate.
-func newApprovedRig(t *testing.T, g *gate) *rig {
+func newApprovedRig(t *testing.T, g *fakeSelfTest) *rig {
 	t.Helper()
 	all := objects()
 	rel := all[0].(*v1alpha2.Release)
 	rel.Spec.Template.Labels = map[string]string{"app": "shop"}
 	r := newRig(t, append(all, prodPolicy())...)
 	signer := receipt.NewSigner(ed25519.NewKeyFromSeed(bytes.Repeat([]byte{7}, ed25519.SeedSize)))
-	r.Verifier, r.Gate = receipt.NewVerifier(signer.Public()), g
+	r.Verifier, r.SelfTest = receipt.NewVerifier(signer.Public()), g
 	r.author(signer, "dev")
 	r.settle()
 	r.start()
@@ -144,7 +144,7 @@ func (r *rig) approve(signer *receipt.Signer, user string) {
 	r.annotate(func(rel *v1alpha2.Release) map[string]string {
 		d := rel.Status.Candidate.Digest
 		envelope, err := signer.Sign(r.Context(), receipt.Vote, receipt.Statement{
-			Cluster: "c1", Namespace: "prod", Name: "shop", UID: "u1", Slot: user, Digest: d, Decision: receipt.Approve, User: user, At: r.now, Nonce: "n2",
+			Cluster: "c1", Namespace: "prod", Name: "shop", UID: "u1", Suffix: user, Digest: d, Decision: receipt.Approve, User: user, At: r.now, Nonce: "n2",
 		})
 		r.must(err)
 		return map[string]string{v1alpha2.VotePrefix + user: d, v1alpha2.ReceiptPrefix + user: receipt.Format(user, d, envelope)}
@@ -198,7 +198,7 @@ func TestPromotionsAreConfirmed(t *testing.T) {
 		"sec/67 a Pod of an earlier revision that the cache missed": {missed: earlier, says: v1alpha2.ReasonQuorumMet, waitingFor: "Pod slow to terminate"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			g := &gate{fault: tc.finds}
+			g := &fakeSelfTest{fault: tc.finds}
 			r := newApprovedRig(t, g)
 			if g.tried != 0 {
 				t.Errorf("it was tried %d times for nothing", g.tried)
@@ -242,7 +242,7 @@ func TestPromotionsAreConfirmed(t *testing.T) {
 // The operator has recorded none, so it unroutes the Service.
 func TestMovedServiceDoesNotFinishABlockedPromotion(t *testing.T) {
 	t.Run("sec/237", func(t *testing.T) {
-		r := newApprovedRig(t, &gate{fault: &world.SelfTest{Why: "a policy is missing"}})
+		r := newApprovedRig(t, &fakeSelfTest{fault: &world.SelfTest{Why: "a policy is missing"}})
 		_, err := r.reconcile()
 		r.must(err)
 		r.moveService()
@@ -269,7 +269,7 @@ func TestChangeDuringTheCommitStopsAPromotion(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			r := newApprovedRig(t, &gate{})
+			r := newApprovedRig(t, &fakeSelfTest{})
 			plain := r.Client
 			r.Client = interceptor.NewClient(plain.(client.WithWatch), interceptor.Funcs{
 				SubResourcePatch: func(ctx context.Context, c client.Client, sub string, o client.Object, p client.Patch, _ ...client.SubResourcePatchOption) error {
@@ -310,7 +310,7 @@ func (r *rig) color() string {
 
 // I10: A promotion that may have moved traffic is finished.
 func TestPromotionSurvivesALostAnswer(t *testing.T) {
-	r := newApprovedRig(t, &gate{})
+	r := newApprovedRig(t, &fakeSelfTest{})
 	r.refuse["patch Service shop"] = io.EOF
 	_, _ = r.reconcile()
 	clear(r.refuse)
@@ -325,7 +325,7 @@ func TestPromotionSurvivesALostAnswer(t *testing.T) {
 
 // A vote keeps its priority until its promotion is committed.
 func TestPriorityOfAPromotion(t *testing.T) {
-	r := newApprovedRig(t, &gate{})
+	r := newApprovedRig(t, &fakeSelfTest{})
 	r.refuse["status shop"] = conflict
 	retry, err := r.reconcile()
 	r.must(err)
@@ -339,7 +339,7 @@ func TestPriorityOfAPromotion(t *testing.T) {
 // If a read before or after the commit fails, the operator moves no traffic.
 func TestFailedReadsStopAPromotion(t *testing.T) {
 	for _, list := range []client.ObjectList{&corev1.PodList{}, &v1alpha2.ApprovalPolicyList{}} {
-		r := newApprovedRig(t, &gate{})
+		r := newApprovedRig(t, &fakeSelfTest{})
 		var failed atomic.Bool
 		r.Live = interceptor.NewClient(r.Client.(client.WithWatch), interceptor.Funcs{
 			List: func(ctx context.Context, c client.WithWatch, l client.ObjectList, options ...client.ListOption) error {
@@ -357,8 +357,8 @@ func TestFailedReadsStopAPromotion(t *testing.T) {
 
 // Without a gate, the operator carries out no promotion.
 func TestNoGate(t *testing.T) {
-	r := newApprovedRig(t, &gate{})
-	r.Gate = nil
+	r := newApprovedRig(t, &fakeSelfTest{})
+	r.SelfTest = nil
 	_, err := r.reconcile()
 	r.must(err)
 	if slices.Contains(r.log, "patch Service shop") {
@@ -366,20 +366,20 @@ func TestNoGate(t *testing.T) {
 	}
 }
 
-// revokingGate changes the trusted keys while the operator waits for its state, like the gate of a new leader.
-type revokingGate struct {
-	gate
+// revokingSelfTest changes the trusted keys while the operator waits for its state, like the gate of a new leader.
+type revokingSelfTest struct {
+	fakeSelfTest
 	verifier *receipt.Verifier
 }
 
-func (g *revokingGate) State() world.SelfTest {
+func (g *revokingSelfTest) State() world.SelfTest {
 	g.verifier.Use(receipt.Keys{})
-	return g.gate.State()
+	return g.fakeSelfTest.State()
 }
 
 func TestVotesAreVerifiedAfterTheGateIsRead(t *testing.T) {
-	r := newApprovedRig(t, &gate{})
-	r.Gate = &revokingGate{verifier: r.Verifier}
+	r := newApprovedRig(t, &fakeSelfTest{})
+	r.SelfTest = &revokingSelfTest{verifier: r.Verifier}
 	if _, err := r.reconcile(); err != nil || r.color() != v1alpha2.ColorNone {
 		t.Errorf("it did %q, %v", r.log, err)
 	}
@@ -389,7 +389,7 @@ func TestVotesAreVerifiedAfterTheGateIsRead(t *testing.T) {
 func TestUnguardedEndpoints(t *testing.T) {
 	t.Run("sec/224", func(t *testing.T) {
 		for release, promotes := range map[string]bool{"": false, "shop": true} {
-			r := newApprovedRig(t, &gate{})
+			r := newApprovedRig(t, &fakeSelfTest{})
 			r.must(r.Client.Create(t.Context(), &discoveryv1.EndpointSlice{ObjectMeta: metav1.ObjectMeta{
 				Namespace: "prod", Name: "old", OwnerReferences: []metav1.OwnerReference{{Kind: "Service", Name: "shop"}},
 				Labels: map[string]string{discoveryv1.LabelServiceName: "shop", discoveryv1.LabelManagedBy: caches.SliceManager, v1alpha2.ReleaseLabel: release},

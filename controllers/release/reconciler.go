@@ -56,8 +56,8 @@ type Reporter interface {
 	ForgetRelease(release types.NamespacedName)
 }
 
-// Gate reports whether the admission policies and the webhook still protect votes.
-type Gate interface {
+// SelfTester reports whether the admission policies and the webhook still protect votes.
+type SelfTester interface {
 	// State returns the result of the last self-test.
 	State() world.SelfTest
 	// Try returns the state for a promotion. It compares the watched policies again, and sends no request.
@@ -79,8 +79,8 @@ type Reconciler struct {
 	Checks  checks.Runner
 	// Verifier verifies receipts.
 	Verifier *receipt.Verifier
-	// Gate is tested before each promotion. If it is nil, the operator promotes nothing.
-	Gate Gate
+	// SelfTest is consulted before each promotion. If it is nil, the operator promotes nothing.
+	SelfTest SelfTester
 	// Audit stores the records for auditors. If it is nil, the operator promotes nothing.
 	Audit Audit
 	// Background runs work in a goroutine, and then requeues the Release. If it is nil, a reconcile does the work itself.
@@ -149,9 +149,9 @@ func (r *Reconciler) readWorld(ctx context.Context, rel *v1alpha2.Release) (worl
 			"or ask a cluster administrator to restore the Release from a backup", rel.Status.OperatorVersion)
 	}
 	// The gate comes first. A new leader may still have old keys, and its gate does not pass the self-test until it has the current ones.
-	var gate world.SelfTest
-	if r.Gate != nil {
-		gate = r.Gate.State()
+	var selfTest world.SelfTest
+	if r.SelfTest != nil {
+		selfTest = r.SelfTest.State()
 	}
 	observer := r.newObserver()
 	observer.Written = r.memory.of(rel).written
@@ -168,7 +168,7 @@ func (r *Reconciler) readWorld(ctx context.Context, rel *v1alpha2.Release) (worl
 		return w, err
 	}
 	w.ReadDuration = r.Now().Sub(w.Now)
-	w.SelfTest = gate
+	w.SelfTest = selfTest
 	w.URL = rel.PageURL(r.WebURL)
 	w.OperatorVersion = v1alpha2.Version
 	r.memory.addToWorld(&w, watched)

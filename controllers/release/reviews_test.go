@@ -30,7 +30,7 @@ func reviewedByRBAC(user string) *world.World {
 		},
 		Permission: world.Permission{
 			Policies:          []approval.Policy{{Name: "p", ValidFor: time.Hour, Rules: []approval.Rule{{Name: "owner", RequiredApprovals: 1, RBAC: true}}}},
-			BreakGlassReviews: []approval.BreakGlassReview{{Slot: "bob", ID: "a", User: user, Groups: []string{"team"}, At: now, Permitted: []string{"p.owner"}}},
+			BreakGlassReviews: []approval.BreakGlassReview{{Suffix: "bob", ID: "a", User: user, Groups: []string{"team"}, At: now, Permitted: []string{"p.owner"}}},
 		},
 	}
 }

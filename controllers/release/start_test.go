@@ -49,7 +49,7 @@ func TestStartsAreConfirmed(t *testing.T) {
 			spec.PreviewReplicas, spec.Template.Spec.Containers[0].Image = new(int32(0)), "shop@sha256:"+strings.Repeat("a", 64)
 			r := newRig(t, append(all, prodPolicy())...)
 			signer := receipt.NewSigner(ed25519.NewKeyFromSeed(bytes.Repeat([]byte{7}, ed25519.SeedSize)))
-			r.Verifier, r.Gate = receipt.NewVerifier(signer.Public()), &gate{fault: tc.fault}
+			r.Verifier, r.SelfTest = receipt.NewVerifier(signer.Public()), &fakeSelfTest{fault: tc.fault}
 			r.author(signer, "dev")
 			r.settle()
 			d, key := &appsv1.Deployment{}, client.ObjectKey{Namespace: "prod", Name: "shop-blue"}

@@ -94,7 +94,7 @@ func upgraded(t *testing.T, file string) *rig {
 	r.must(ring.Load(t.Context()))
 	key, err := signingkey.ConfigKey(t.Context(), r.Client, ring.Namespace)
 	r.must(err)
-	r.Cluster, r.Gate, r.Hasher, r.Memory = string(system.UID), &gate{}, configcopy.NewHasher(key), &observe.Memory{}
+	r.Cluster, r.SelfTest, r.Hasher, r.Memory = string(system.UID), &fakeSelfTest{}, configcopy.NewHasher(key), &observe.Memory{}
 	r.Audit = &audit.Chain{Client: r.Client, Cluster: r.Cluster, Now: r.Now, Keys: ring.Keys}
 	return r
 }

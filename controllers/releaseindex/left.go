@@ -88,7 +88,7 @@ func keepDeletedReleases(ctx context.Context, c client.Reader, stored, next *v1a
 func memoryOf(status *v1alpha2.ReleaseStatus) *v1alpha2.LeftMemory {
 	memory := &v1alpha2.LeftMemory{Active: *status.Active, RolledBackChanges: status.UnpromotedChanges(), PodContent: status.PodContent}
 	memory.Active.Retired = status.Active.RedeployableRevision(status.Previous)
-	memory.Setbacks = status.Setbacks
+	memory.FailedAttempts = status.FailedAttempts
 	return memory
 }
 

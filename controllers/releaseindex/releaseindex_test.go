@@ -186,7 +186,7 @@ func TestIndexKeepsWhatADeletedReleaseLeaves(t *testing.T) {
 		rel.Status.Active = &v1alpha2.ActiveStatus{RevisionStatus: v1alpha2.RevisionStatus{
 			Digest: "d1", Color: v1alpha2.Blue, RemovedServices: []string{"old"}, PortHashes: map[string]string{"shop": "p", "admin": "p", "old": "p"},
 		}}
-		rel.Status.Setbacks = []v1alpha2.Setback{{Kind: v1alpha2.SetbackVeto, By: "bob"}}
+		rel.Status.FailedAttempts = []v1alpha2.FailedAttempt{{Kind: v1alpha2.AttemptVetoed, By: "bob"}}
 		return rel
 	}
 	routed := &corev1.Service{
@@ -210,7 +210,7 @@ func TestIndexKeepsWhatADeletedReleaseLeaves(t *testing.T) {
 	}
 	wants("after the promotion", nil, "map[admin:shop shop:shop] shop ")
 	wants("after the deletion", vanish(), "map[admin:shop shop:shop] shop d1")
-	if memory := reconciled(t, c).Left["shop"].Memory; len(memory.Setbacks) != 1 {
+	if memory := reconciled(t, c).Left["shop"].Memory; len(memory.FailedAttempts) != 1 {
 		t.Errorf("the index lacks the setbacks: %+v", memory)
 	}
 	api := release("api", "shop")

@@ -10,7 +10,7 @@ import (
 
 // Reasons of the events about the approval gate.
 const (
-	eventIntact     = v1alpha2.SelfTestPassed
+	eventPassed     = v1alpha2.SelfTestPassed
 	eventBroken     = v1alpha2.ReasonGateBroken
 	eventUnverified = v1alpha2.ReasonGateNotVerified
 )
@@ -19,7 +19,7 @@ const (
 func Events() []effect.Explanation {
 	return []effect.Explanation{
 		{
-			Reason: eventIntact,
+			Reason: eventPassed,
 			Means:  "All parts of the approval gate passed the self-test. Promotions are possible.",
 			Next:   "Nothing.",
 		},

@@ -67,7 +67,7 @@ func (g *guard) addResult(err error) {
 // updateMetrics sets the gauges of the guard. They keep their values while the API server does not answer.
 func (g *guard) updateMetrics() {
 	if g.missedTests == 0 || errors.Is(g.lastMissErr, errNoWebhook) {
-		intactGauge.WithLabelValues(g.name).Set(oneIf(g.fault == nil && g.missedTests == 0))
+		passedGauge.WithLabelValues(g.name).Set(oneIf(g.fault == nil && g.missedTests == 0))
 	}
 	if !g.lastPassed.IsZero() {
 		verifiedGauge.WithLabelValues(g.name).Set(float64(g.lastPassed.Unix()))
@@ -102,7 +102,7 @@ func (t *Tester) combineGuards() world.SelfTest {
 	}
 	for _, g := range t.guards {
 		if g.fault != nil {
-			return brokenGate(g.name, g.fault)
+			return failedSelfTest(g.name, g.fault)
 		}
 	}
 	for _, g := range t.guards {
@@ -110,10 +110,10 @@ func (t *Tester) combineGuards() world.SelfTest {
 			return world.SelfTest{Untested: true, Why: g.unverifiedMessage(t.SystemNamespace)}
 		}
 	}
-	return world.SelfTest{Intact: true}
+	return world.SelfTest{Passed: true}
 }
 
-func brokenGate(guard string, fault error) world.SelfTest {
+func failedSelfTest(guard string, fault error) world.SelfTest {
 	return world.SelfTest{Why: guard + ": " + fault.Error()}
 }
 

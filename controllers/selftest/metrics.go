@@ -6,7 +6,7 @@ package selftest
 import "github.com/prometheus/client_golang/prometheus"
 
 var (
-	intactGauge = prometheus.NewGaugeVec(prometheus.GaugeOpts{
+	passedGauge = prometheus.NewGaugeVec(prometheus.GaugeOpts{
 		Name: "countersign_gate_intact",
 		Help: "1 if this part of the approval gate passed its last self-test, 0 if it failed. While any part is at 0, all promotions are " +
 			"stopped. The webhook is also at 0 while it does not respond. To restore a part, apply the installation again. Only the " +
@@ -26,7 +26,7 @@ var (
 
 // Collectors returns the metrics of the self-test.
 func Collectors() []prometheus.Collector {
-	return []prometheus.Collector{intactGauge, verifiedGauge, stoppedGauge}
+	return []prometheus.Collector{passedGauge, verifiedGauge, stoppedGauge}
 }
 
 func oneIf(b bool) float64 {

@@ -133,18 +133,18 @@ var noAnswer = world.SelfTest{Untested: true, Why: "the API server or the webhoo
 // Try returns the state of the gate for a promotion, without a request. It is stricter than State:
 // it sees a change that the watch has just delivered, and every guard must have answered the last test.
 func (t *Tester) Try(ctx context.Context) world.SelfTest {
-	gate := t.State()
-	if !gate.Intact {
-		return gate
+	selfTest := t.State()
+	if !selfTest.Passed {
+		return selfTest
 	}
 	err := t.compareConfiguration(ctx)
 	if isFault(err) {
-		return brokenGate(guardConfiguration, err)
+		return failedSelfTest(guardConfiguration, err)
 	}
 	if err != nil || !t.allGuardsAnswered() {
 		return noAnswer
 	}
-	return gate
+	return selfTest
 }
 
 // NeedLeaderElection returns true, because only the leader promotes.
@@ -254,7 +254,7 @@ func (t *Tester) saveFindings(ctx context.Context, findings []finding) (passed b
 	t.lastReported = current
 	t.mu.Unlock()
 
-	stoppedGauge.Set(oneIf(!current.Intact))
+	stoppedGauge.Set(oneIf(!current.Passed))
 	if current != previous {
 		t.reportChange(ctx, current)
 		if t.Changed != nil {
@@ -270,19 +270,19 @@ func (t *Tester) saveFindings(ctx context.Context, findings []finding) (passed b
 	return passed
 }
 
-// describeGate returns the type, the reason and the message of the event about a state.
-func describeGate(gate world.SelfTest) (eventType, reason, message string) {
+// describeSelfTest returns the type, the reason and the message of the event about a state.
+func describeSelfTest(selfTest world.SelfTest) (eventType, reason, message string) {
 	switch {
-	case gate.Untested:
-		return corev1.EventTypeWarning, eventUnverified, "promotions are stopped: " + gate.Why
-	case !gate.Intact:
-		return corev1.EventTypeWarning, eventBroken, "promotions are stopped: " + gate.Why
+	case selfTest.Untested:
+		return corev1.EventTypeWarning, eventUnverified, "promotions are stopped: " + selfTest.Why
+	case !selfTest.Passed:
+		return corev1.EventTypeWarning, eventBroken, "promotions are stopped: " + selfTest.Why
 	}
-	return corev1.EventTypeNormal, eventIntact, "all parts of the approval gate passed the self-test"
+	return corev1.EventTypeNormal, eventPassed, "all parts of the approval gate passed the self-test"
 }
 
-func (t *Tester) reportChange(ctx context.Context, gate world.SelfTest) {
-	eventType, reason, message := describeGate(gate)
+func (t *Tester) reportChange(ctx context.Context, selfTest world.SelfTest) {
+	eventType, reason, message := describeSelfTest(selfTest)
 	log.FromContext(ctx).WithName("gate").Info(message, "reason", reason)
 	if t.Recorder != nil {
 		probe := inProbeNamespace(&corev1.ServiceAccount{}, v1alpha2.ProbeAccount)
@@ -299,7 +299,7 @@ func (t *Tester) publishResult(ctx context.Context) error {
 	if err := t.Cache.Get(ctx, client.ObjectKeyFromObject(index), index); err != nil {
 		return err
 	}
-	_, reason, message := describeGate(t.State())
+	_, reason, message := describeSelfTest(t.State())
 	before := maps.Clone(index.Annotations)
 	metav1.SetMetaDataAnnotation(&index.ObjectMeta, v1alpha2.SelfTestAnnotation, reason)
 	metav1.SetMetaDataAnnotation(&index.ObjectMeta, v1alpha2.SelfTestMessageAnnotation, message)

@@ -156,13 +156,13 @@ func (w *fixture) admit(ctx context.Context, c client.WithWatch, o client.Object
 		fmt.Errorf("ValidatingAdmissionPolicy '%s' with binding '%s' denied request: no", name, name))
 }
 
-func (w *fixture) wants(t *testing.T, intact bool, says string) {
+func (w *fixture) wants(t *testing.T, passed bool, says string) {
 	t.Helper()
-	if got := w.State(); got.Intact != intact || !strings.Contains(got.Why, says) {
-		t.Errorf("the gate is %+v; want it intact %t, saying %q", got, intact, says)
+	if got := w.State(); got.Passed != passed || !strings.Contains(got.Why, says) {
+		t.Errorf("the gate is %+v; want it intact %t, saying %q", got, passed, says)
 	}
 	var m dto.Metric
-	if err := stoppedGauge.Write(&m); err != nil || !w.State().Untested && m.GetGauge().GetValue() != oneIf(!intact) {
+	if err := stoppedGauge.Write(&m); err != nil || !w.State().Untested && m.GetGauge().GetValue() != oneIf(!passed) {
 		t.Errorf("the metric says that it is %v (stopped 1), %v", m.GetGauge().GetValue(), err)
 	}
 }
@@ -239,8 +239,8 @@ func TestOtherRulesDoNotBreakTheGate(t *testing.T) {
 			w := newFixture(t)
 			w.answer.Store(refusal)
 			w.testGuards(t.Context())
-			if gate := w.Try(t.Context()); !gate.Intact {
-				t.Errorf("a promotion waits: %+v", gate)
+			if selfTest := w.Try(t.Context()); !selfTest.Passed {
+				t.Errorf("a promotion waits: %+v", selfTest)
 			}
 			w.Manifests.Policies[0].Name = "other"
 			w.testGuards(t.Context())
@@ -300,23 +300,23 @@ func TestSlowIsNotBroken(t *testing.T) {
 				w.RequestTest()
 				time.Sleep(validFor - 2*Period)
 				w.wants(t, true, "")
-				if gate := w.Try(t.Context()); gate != noAnswer {
-					t.Errorf("a promotion gets %+v, want that it waits", gate)
+				if selfTest := w.Try(t.Context()); selfTest != noAnswer {
+					t.Errorf("a promotion gets %+v, want that it waits", selfTest)
 				}
 				if w.changes.Load() != 1 {
 					t.Errorf("reported %d times, want quiet", w.changes.Load())
 				}
 				time.Sleep(3 * Period)
 				w.wants(t, false, "not verified since 2000-01-01T00:00:")
-				if gate := w.State(); !gate.Untested {
-					t.Errorf("it counts as broken: %+v", gate)
+				if selfTest := w.State(); !selfTest.Untested {
+					t.Errorf("it counts as broken: %+v", selfTest)
 				}
 				w.slow.Store(false)
 				w.answer.Store(nil)
 				time.Sleep(time.Minute)
 				w.wants(t, true, "")
-				if gate := w.Try(t.Context()); !gate.Intact || w.changes.Load() != 3 {
-					t.Errorf("got %+v, reported %d times", gate, w.changes.Load())
+				if selfTest := w.Try(t.Context()); !selfTest.Passed || w.changes.Load() != 3 {
+					t.Errorf("got %+v, reported %d times", selfTest, w.changes.Load())
 				}
 			})
 		})
@@ -334,8 +334,8 @@ func TestSlowAndBroken(t *testing.T) {
 		w.slow.Store(true)
 		time.Sleep(2 * validFor)
 		w.wants(t, false, guardVotes+" allowed a forbidden request")
-		if gate := w.State(); gate.Untested {
-			t.Errorf("nobody knows of the fault: %+v", gate)
+		if selfTest := w.State(); selfTest.Untested {
+			t.Errorf("nobody knows of the fault: %+v", selfTest)
 		}
 	})
 }
@@ -349,13 +349,13 @@ func TestWebhookDown(t *testing.T) {
 		w.RequestTest()
 		time.Sleep(time.Second)
 		w.wants(t, true, "")
-		if gate := w.Try(t.Context()); gate != noAnswer {
-			t.Errorf("a promotion gets %+v, want that it waits", gate)
+		if selfTest := w.Try(t.Context()); selfTest != noAnswer {
+			t.Errorf("a promotion gets %+v, want that it waits", selfTest)
 		}
 		time.Sleep(maxMissed * retryDelay)
 		w.wants(t, false, "the webhook does not respond, so no user can vote; to see its Pods: kubectl get pods -n countersign-system")
-		if gate := w.State(); !gate.Untested {
-			t.Errorf("it counts as tampering: %+v", gate)
+		if selfTest := w.State(); !selfTest.Untested {
+			t.Errorf("it counts as tampering: %+v", selfTest)
 		}
 		w.sign.Store(nil)
 		time.Sleep(2 * retryDelay)
@@ -377,8 +377,8 @@ func start(t *testing.T) *fixture {
 
 func TestUntestedGateAllowsNoPromotion(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		if gate := newFixture(t).Try(t.Context()); gate.Intact || !gate.Untested {
-			t.Errorf("got %+v", gate)
+		if selfTest := newFixture(t).Try(t.Context()); selfTest.Passed || !selfTest.Untested {
+			t.Errorf("got %+v", selfTest)
 		}
 	})
 }
@@ -390,8 +390,8 @@ func TestNewLeaderWaitsForItsFirstTest(t *testing.T) {
 		w.RequestTest()
 		time.Sleep(time.Hour)
 		time.AfterFunc(firstTestTimeout/2, func() { w.testGuards(t.Context()) })
-		if gate := w.State(); !gate.Intact {
-			t.Errorf("the gate is %+v", gate)
+		if selfTest := w.State(); !selfTest.Passed {
+			t.Errorf("the gate is %+v", selfTest)
 		}
 	})
 }
@@ -401,23 +401,23 @@ func TestPromotionComparesTheWatchedPolicies(t *testing.T) {
 	w := newFixture(t)
 	w.testGuards(t.Context())
 	before := w.requests.Load()
-	if gate := w.Try(t.Context()); !gate.Intact {
-		t.Errorf("got %+v", gate)
+	if selfTest := w.Try(t.Context()); !selfTest.Passed {
+		t.Errorf("got %+v", selfTest)
 	}
 	w.Cache = interceptor.NewClient(w.cluster, interceptor.Funcs{
 		Get: func(context.Context, client.WithWatch, client.ObjectKey, client.Object, ...client.GetOption) error {
 			return errors.New("the cache has stopped")
 		},
 	})
-	if gate := w.Try(t.Context()); gate != noAnswer {
-		t.Errorf("without a cache: got %+v", gate)
+	if selfTest := w.Try(t.Context()); selfTest != noAnswer {
+		t.Errorf("without a cache: got %+v", selfTest)
 	}
 	w.Cache = w.cluster
 	if err := w.cluster.Delete(t.Context(), &w.Manifests.Policies[0]); err != nil {
 		t.Fatal(err)
 	}
-	if gate := w.Try(t.Context()); gate.Intact || gate.Untested || !strings.Contains(gate.Why, "is missing") {
-		t.Errorf("without a policy: got %+v", gate)
+	if selfTest := w.Try(t.Context()); selfTest.Passed || selfTest.Untested || !strings.Contains(selfTest.Why, "is missing") {
+		t.Errorf("without a policy: got %+v", selfTest)
 	}
 	if n := w.requests.Load() - before; n != 0 {
 		t.Errorf("the promotions sent %d requests", n)
@@ -429,8 +429,8 @@ func TestPromotionKnowsTheLastTest(t *testing.T) {
 	w := newFixture(t)
 	w.gone[guardVotes] = true
 	w.testGuards(t.Context())
-	if gate := w.Try(t.Context()); gate.Intact || !strings.Contains(gate.Why, guardVotes) {
-		t.Errorf("got %+v", gate)
+	if selfTest := w.Try(t.Context()); selfTest.Passed || !strings.Contains(selfTest.Why, guardVotes) {
+		t.Errorf("got %+v", selfTest)
 	}
 }
 
@@ -438,7 +438,7 @@ func TestPromotionKnowsTheLastTest(t *testing.T) {
 func TestFindingsAreReported(t *testing.T) {
 	w, recorder := newFixture(t), events.NewFakeRecorder(1)
 	w.Recorder = recorder
-	intactGauge.WithLabelValues("x").Set(1)
+	passedGauge.WithLabelValues("x").Set(1)
 	if w.saveFindings(t.Context(), []finding{{"x", newFault("gone")}, {"y", newFault("changed")}, {"z", nil}}) {
 		t.Error("the test has passed")
 	}
@@ -446,7 +446,7 @@ func TestFindingsAreReported(t *testing.T) {
 		t.Error("no event names the fault")
 	}
 	var m dto.Metric
-	if err := intactGauge.WithLabelValues("x").Write(&m); err != nil || m.GetGauge().GetValue() != 0 {
+	if err := passedGauge.WithLabelValues("x").Write(&m); err != nil || m.GetGauge().GetValue() != 0 {
 		t.Errorf("the metric says that the guard works (%v)", err)
 	}
 }

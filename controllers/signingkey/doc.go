@@ -20,7 +20,7 @@
 package signingkey
 
 const (
-	// SecretPrefix is the start of the names of the Secrets with private keys. The slot follows it.
+	// SecretPrefix is the start of the names of the Secrets with private keys. The suffix follows it.
 	SecretPrefix = "countersign-signing-key-"
 	// RotateAnnotation on the ConfigMap requests a new key. With the value Compromised, approvals with earlier
 	// keys become invalid immediately. With another value, they stay valid during the overlap.

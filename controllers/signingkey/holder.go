@@ -82,12 +82,12 @@ func (h *Holder) loadKeys(ctx context.Context) error {
 	if public := h.Signer.Public(); public != nil && receipt.KeyID(public) == current.ID {
 		return nil // the signer already has the current key
 	}
-	private, err := readPrivateKey(ctx, h.Reader, h.Namespace, current.Slot)
+	private, err := readPrivateKey(ctx, h.Reader, h.Namespace, current.Suffix)
 	if err != nil {
 		return err
 	}
 	if err := checkPair(ctx, private, keys.Trusted[:1]...); err != nil {
-		return fmt.Errorf("Secret %s does not have the current key %s: %w", secretName(h.Namespace, current.Slot), current.ID, err)
+		return fmt.Errorf("Secret %s does not have the current key %s: %w", secretName(h.Namespace, current.Suffix), current.ID, err)
 	}
 	h.Signer.Use(private)
 	return nil

@@ -71,7 +71,7 @@ func (r *Ring) compareConfigMap(ctx context.Context, set receipt.KeySet) (*corev
 // whose overlap has ended.
 func (r *Ring) cleanUp(ctx context.Context, set receipt.KeySet, configMap *corev1.ConfigMap) error {
 	current := set.Current()
-	private, err := readPrivateKey(ctx, r.Client, r.Namespace, current.Slot)
+	private, err := readPrivateKey(ctx, r.Client, r.Namespace, current.Suffix)
 	isWrongKey := err == nil && receipt.KeyID(publicKeyOf(private)) != current.ID
 	if errors.Is(err, errNoKey) || isWrongKey {
 		return r.rotateKey(ctx, set, configMap, r.Now().Add(r.Overlap), "the Secret of the previous key was missing")
@@ -85,26 +85,26 @@ func (r *Ring) cleanUp(ctx context.Context, set receipt.KeySet, configMap *corev
 	if r.cleanedUpKeyID == current.ID || r.Now().Sub(current.CreatedAt) < loadTime {
 		return nil
 	}
-	if err := deletePrivateKey(ctx, r.Client, r.Namespace, otherSlot(current.Slot)); err != nil {
+	if err := deletePrivateKey(ctx, r.Client, r.Namespace, otherSuffix(current.Suffix)); err != nil {
 		return err
 	}
 	r.cleanedUpKeyID = current.ID
 	return nil
 }
 
-// rotateKey creates a key in the unused slot. The operator trusts the key before the webhook uses it.
+// rotateKey creates a key in the unused Secret. The operator trusts the key before the webhook uses it.
 // The earlier keys stay trusted until trustUntil at the latest.
 func (r *Ring) rotateKey(ctx context.Context, set receipt.KeySet, configMap *corev1.ConfigMap, trustUntil time.Time, why string) error {
-	slot := otherSlot(set.Current().Slot)
-	if err := deletePrivateKey(ctx, r.Client, r.Namespace, slot); err != nil {
+	suffix := otherSuffix(set.Current().Suffix)
+	if err := deletePrivateKey(ctx, r.Client, r.Namespace, suffix); err != nil {
 		return err
 	}
-	private, err := createPrivateKey(ctx, r.Client, r.Namespace, slot)
+	private, err := createPrivateKey(ctx, r.Client, r.Namespace, suffix)
 	if err != nil {
 		return err
 	}
 
-	next := set.Rotated(receipt.NewKey(publicKeyOf(private), slot, r.Now()), trustUntil)
+	next := set.Rotated(receipt.NewKey(publicKeyOf(private), suffix, r.Now()), trustUntil)
 	text, err := next.Format()
 	if err != nil {
 		return err

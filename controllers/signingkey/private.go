@@ -28,13 +28,13 @@ const (
 // errNoKey means that a Secret is missing or has no valid key.
 var errNoKey = errors.New("it has no Ed25519 key in " + privateEntry)
 
-func secretName(namespace, slot string) client.ObjectKey {
-	return client.ObjectKey{Namespace: namespace, Name: SecretPrefix + slot}
+func secretName(namespace, suffix string) client.ObjectKey {
+	return client.ObjectKey{Namespace: namespace, Name: SecretPrefix + suffix}
 }
 
-// readPrivateKey returns the private key in a slot.
-func readPrivateKey(ctx context.Context, c client.Reader, namespace, slot string) (ed25519.PrivateKey, error) {
-	key := secretName(namespace, slot)
+// readPrivateKey returns the private key in the Secret with a suffix.
+func readPrivateKey(ctx context.Context, c client.Reader, namespace, suffix string) (ed25519.PrivateKey, error) {
+	key := secretName(namespace, suffix)
 	var secret corev1.Secret
 	if err := c.Get(ctx, key, &secret); err != nil {
 		return nil, fmt.Errorf("get Secret %s: %w", key, cmp.Or(client.IgnoreNotFound(err), errNoKey))
@@ -48,8 +48,8 @@ func readPrivateKey(ctx context.Context, c client.Reader, namespace, slot string
 	return nil, fmt.Errorf("read Secret %s: %w", key, errNoKey)
 }
 
-// createPrivateKey creates a private key in an empty slot.
-func createPrivateKey(ctx context.Context, c client.Client, namespace, slot string) (ed25519.PrivateKey, error) {
+// createPrivateKey creates a private key in a Secret that does not exist yet.
+func createPrivateKey(ctx context.Context, c client.Client, namespace, suffix string) (ed25519.PrivateKey, error) {
 	_, private, err := ed25519.GenerateKey(rand.Reader)
 	if err != nil {
 		return nil, fmt.Errorf("generate key: %w", err)
@@ -62,7 +62,7 @@ func createPrivateKey(ctx context.Context, c client.Client, namespace, slot stri
 	if err != nil {
 		return nil, err
 	}
-	key := secretName(namespace, slot)
+	key := secretName(namespace, suffix)
 	err = c.Create(ctx, &corev1.Secret{
 		ObjectMeta: metav1.ObjectMeta{Namespace: key.Namespace, Name: key.Name, OwnerReferences: owners},
 		Immutable:  new(true),
@@ -74,8 +74,8 @@ func createPrivateKey(ctx context.Context, c client.Client, namespace, slot stri
 	return private, nil
 }
 
-func deletePrivateKey(ctx context.Context, c client.Client, namespace, slot string) error {
-	key := secretName(namespace, slot)
+func deletePrivateKey(ctx context.Context, c client.Client, namespace, suffix string) error {
+	key := secretName(namespace, suffix)
 	err := c.Delete(ctx, &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: key.Namespace, Name: key.Name}})
 	if client.IgnoreNotFound(err) != nil {
 		return fmt.Errorf("delete Secret %s: %w", key, err)
@@ -83,12 +83,12 @@ func deletePrivateKey(ctx context.Context, c client.Client, namespace, slot stri
 	return nil
 }
 
-// otherSlot returns b for a, and a for b.
-func otherSlot(slot string) string {
-	if slot == receipt.KeySlots[0] {
-		return receipt.KeySlots[1]
+// otherSuffix returns b for a, and a for b.
+func otherSuffix(suffix string) string {
+	if suffix == receipt.SecretSuffixes[0] {
+		return receipt.SecretSuffixes[1]
 	}
-	return receipt.KeySlots[0]
+	return receipt.SecretSuffixes[0]
 }
 
 func publicKeyOf(private ed25519.PrivateKey) ed25519.PublicKey {

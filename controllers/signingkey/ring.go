@@ -90,14 +90,14 @@ func (r *Ring) Load(ctx context.Context) error {
 // createFirstKey creates the list of trusted keys with the first key. If the Secret already has a key, it
 // uses that one, because only the operator can write the Secret.
 func (r *Ring) createFirstKey(ctx context.Context) error {
-	private, err := readPrivateKey(ctx, r.Client, r.Namespace, receipt.KeySlots[0])
+	private, err := readPrivateKey(ctx, r.Client, r.Namespace, receipt.SecretSuffixes[0])
 	if errors.Is(err, errNoKey) {
-		private, err = createPrivateKey(ctx, r.Client, r.Namespace, receipt.KeySlots[0])
+		private, err = createPrivateKey(ctx, r.Client, r.Namespace, receipt.SecretSuffixes[0])
 	}
 	if err != nil {
 		return err
 	}
-	key := receipt.NewKey(publicKeyOf(private), receipt.KeySlots[0], r.Now())
+	key := receipt.NewKey(publicKeyOf(private), receipt.SecretSuffixes[0], r.Now())
 	return r.createConfigMap(ctx, receipt.KeySet{Keys: []receipt.Key{key}})
 }
 

@@ -66,7 +66,7 @@ func TestKeysEndWithInstallation(t *testing.T) {
 	t.Run("sec/194", func(t *testing.T) {
 		i := newInstall(t)
 		secret := &corev1.Secret{}
-		i.must(t, i.Get(t.Context(), secretName(system, receipt.KeySlots[0]), secret))
+		i.must(t, i.Get(t.Context(), secretName(system, receipt.SecretSuffixes[0]), secret))
 		for _, o := range []client.Object{i.configMap(t), secret} {
 			owner := metav1.OwnerReference{APIVersion: "v1", Kind: "ServiceAccount", Name: "countersign-operator", UID: "installation-1"}
 			if got := o.GetOwnerReferences(); len(got) != 1 || got[0] != owner {
@@ -109,7 +109,7 @@ func (i *install) pass(t *testing.T, d time.Duration) {
 func (i *install) vote(t *testing.T, decision string) string {
 	t.Helper()
 	v := receipt.Statement{
-		Cluster: "c", Namespace: "n", Name: "shop", UID: "u", Slot: "bob", Digest: "d", Decision: decision, User: "bob", At: i.now, Nonce: "x",
+		Cluster: "c", Namespace: "n", Name: "shop", UID: "u", Suffix: "bob", Digest: "d", Decision: decision, User: "bob", At: i.now, Nonce: "x",
 	}
 	envelope, err := i.holder.Signer.Sign(t.Context(), receipt.Vote, v)
 	i.must(t, err)
@@ -140,7 +140,7 @@ func (i *install) ask(t *testing.T, how string) {
 	i.must(t, i.Update(t.Context(), c))
 }
 
-func (i *install) secrets(t *testing.T) (slots []string) {
+func (i *install) secrets(t *testing.T) (suffixes []string) {
 	t.Helper()
 	var list corev1.SecretList
 	i.must(t, i.List(t.Context(), &list))
@@ -148,9 +148,9 @@ func (i *install) secrets(t *testing.T) (slots []string) {
 		if s.Immutable == nil || !*s.Immutable {
 			t.Errorf("Secret %s can be changed", s.Name)
 		}
-		slots = append(slots, strings.TrimPrefix(s.Name, SecretPrefix))
+		suffixes = append(suffixes, strings.TrimPrefix(s.Name, SecretPrefix))
 	}
-	return slots
+	return suffixes
 }
 
 func (i *install) current() string { return i.ring.set.Current().ID }
@@ -183,7 +183,7 @@ func TestRotation(t *testing.T) {
 	}
 	i.ask(t, "now")
 	i.pass(t, 0)
-	if got := i.ring.set.Current().Slot; got != "a" {
+	if got := i.ring.set.Current().Suffix; got != "a" {
 		t.Errorf("the third key is in slot %s", got)
 	}
 }
@@ -243,7 +243,7 @@ func TestLostKey(t *testing.T) {
 	}
 	t.Run("the ConfigMap and the Secrets are lost", func(t *testing.T) {
 		i.must(t, i.Delete(t.Context(), i.configMap(t)))
-		i.must(t, deletePrivateKey(t.Context(), i, system, i.ring.set.Current().Slot))
+		i.must(t, deletePrivateKey(t.Context(), i, system, i.ring.set.Current().Suffix))
 		i.must(t, deletePrivateKey(t.Context(), i, system, "a"))
 		again := &Ring{Client: i, Namespace: system, Verifier: receipt.NewVerifier(), Now: i.ring.Now}
 		i.must(t, again.Load(t.Context()))

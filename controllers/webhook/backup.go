@@ -184,7 +184,7 @@ func (w *Webhook) confirmRestore(ctx context.Context, r *request) error {
 			return err
 		}
 	}
-	return w.addReceipt(ctx, r, statementKind{Kind: receipt.Restore}, receipt.Statement{Slot: receipt.RestoreSlot, Digest: value})
+	return w.addReceipt(ctx, r, statementKind{Kind: receipt.Restore}, receipt.Statement{Suffix: receipt.RestoreSuffix, Digest: value})
 }
 
 func (w *Webhook) checkConfirmation(ctx context.Context, r *request, value string) error {

@@ -52,7 +52,7 @@ func (w *Webhook) admitBreakGlass(ctx context.Context, r *request, s *receipt.St
 func (w *Webhook) warnOfMissingPeople(r *request, policies []approval.Policy, subject approval.Subject, s *receipt.Statement) {
 	own := approval.BreakGlassRequest{Digest: s.Digest, Ticket: s.Ticket, Reason: s.Reason, User: r.user, Groups: s.Groups, At: w.Now()}
 	others := slices.DeleteFunc(receipt.BreakGlassRequests(r.old, w.Cluster, w.Verifier),
-		func(other approval.BreakGlassRequest) bool { return other.Slot == s.Slot })
+		func(other approval.BreakGlassRequest) bool { return other.Suffix == s.Suffix })
 	use := approval.SelectBreakGlass(policies, subject, append(others, own), w.Now()).Use
 	if use == nil {
 		r.warn("Your break-glass request is saved, but %s. So a second person has to request it too: "+

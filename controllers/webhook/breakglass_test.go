@@ -35,7 +35,7 @@ func breakGlassPolicy() *v1alpha2.ApprovalPolicy {
 	return p
 }
 
-// validBreakGlassRequests checks that exactly these break-glass requests have valid receipts, as "slot=user
+// validBreakGlassRequests checks that exactly these break-glass requests have valid receipts, as "key=user
 // ticket".
 func validBreakGlassRequests(want ...string) func(*testing.T, *v1alpha2.Release) {
 	return func(t *testing.T, rel *v1alpha2.Release) {
@@ -43,7 +43,7 @@ func validBreakGlassRequests(want ...string) func(*testing.T, *v1alpha2.Release)
 		var got []string
 		for _, g := range receipt.BreakGlassRequests(rel, "c1", verifier()) {
 			if g.Invalid == "" {
-				got = append(got, g.Slot+"="+g.User+" "+g.Ticket)
+				got = append(got, g.Suffix+"="+g.User+" "+g.Ticket)
 			}
 		}
 		if strings.Join(got, ", ") != strings.Join(want, ", ") {
@@ -58,7 +58,7 @@ func reviewedBy(want ...string) func(*testing.T, *v1alpha2.Release) {
 		var got []string
 		for _, r := range receipt.Reviews(rel, "c1", verifier()) {
 			if r.Invalid == "" {
-				got = append(got, r.Slot+"="+r.User+" "+r.ID)
+				got = append(got, r.Suffix+"="+r.User+" "+r.ID)
 			}
 		}
 		if strings.Join(got, ", ") != strings.Join(want, ", ") {
@@ -68,16 +68,16 @@ func reviewedBy(want ...string) func(*testing.T, *v1alpha2.Release) {
 }
 
 // withBreakGlass adds a break-glass request with its receipt.
-func withBreakGlass(t testing.TB, slot, user string) func(*v1alpha2.Release) {
+func withBreakGlass(t testing.TB, suffix, user string) func(*v1alpha2.Release) {
 	return func(rel *v1alpha2.Release) {
 		envelope, err := signer("k").Sign(t.Context(), receipt.BreakGlass, receipt.Statement{
 			Ticket: "INC-1", Reason: "checkout is down",
-			Cluster: "c1", Namespace: "shop", Name: "shop", UID: "u1", Slot: slot, Digest: candidate, User: user, At: noon(), Nonce: "n0",
+			Cluster: "c1", Namespace: "shop", Name: "shop", UID: "u1", Suffix: suffix, Digest: candidate, User: user, At: noon(), Nonce: "n0",
 		})
 		if err != nil {
 			t.Fatal(err)
 		}
-		rel.Annotations[breakGlass+slot], rel.Annotations[breakGlassReceipt+slot] = inc, receipt.Format(user, candidate, envelope)
+		rel.Annotations[breakGlass+suffix], rel.Annotations[breakGlassReceipt+suffix] = inc, receipt.Format(user, candidate, envelope)
 	}
 }
 
@@ -156,7 +156,7 @@ func TestBreakGlass(t *testing.T) {
 			rel.Annotations[breakGlassReceipt+"first"] = receipt.Format(erin, "sha256:"+strings.Repeat("9", 64), "x")
 		}), change: cast, check: validBreakGlassRequests("erin=" + erin + " INC-1")},
 		"TooMany": {reason: "sec/29: all eight slots are taken", was: stored(t, func(rel *v1alpha2.Release) {
-			for i := range receipt.BreakGlass.MaxSlots {
+			for i := range receipt.BreakGlass.MaxKeys {
 				withBreakGlass(t, fmt.Sprintf("s%d", i), fmt.Sprintf("u%d", i))(rel)
 			}
 		}), change: cast, refused: "TooManySlots", says: []string{"has 8 break-glass requests, which is the limit"}},

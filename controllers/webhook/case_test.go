@@ -215,7 +215,7 @@ func counts(want ...string) func(*testing.T, *v1alpha2.Release) {
 		var got []string
 		for _, v := range receipt.Votes(rel, "c1", verifier()) {
 			if v.Invalid == "" {
-				got = append(got, v.Slot+"="+v.User+" "+string(v.Decision))
+				got = append(got, v.Suffix+"="+v.User+" "+string(v.Decision))
 			}
 		}
 		if strings.Join(got, ", ") != strings.Join(want, ", ") {

@@ -15,14 +15,14 @@ import (
 // keepComments allows only the approver to write the comment on a vote. It runs after signStatement,
 // so that one request can have both. Like the vote, a comment needs the person's own credentials.
 func (w *Webhook) keepComments(_ context.Context, r *request) error {
-	for _, slot := range r.changedSlots(v1alpha2.CommentPrefix) {
-		receiptText, hasReceipt := r.annotations[v1alpha2.ReceiptPrefix+slot]
+	for _, suffix := range r.changedSuffixes(v1alpha2.CommentPrefix) {
+		receiptText, hasReceipt := r.annotations[v1alpha2.ReceiptPrefix+suffix]
 		voter := ownerOf(receiptText, hasReceipt)
-		if r.removesAnnotation(v1alpha2.CommentPrefix + slot) {
-			w.keepCommentOfOthers(r, slot, voter)
+		if r.removesAnnotation(v1alpha2.CommentPrefix + suffix) {
+			w.keepCommentOfOthers(r, suffix, voter)
 			continue
 		}
-		if err := w.checkComment(r, slot, voter); err != nil {
+		if err := w.checkComment(r, suffix, voter); err != nil {
 			return err
 		}
 	}
@@ -32,11 +32,11 @@ func (w *Webhook) keepComments(_ context.Context, r *request) error {
 
 // An AuditRecord keeps the comment with the vote. So a ticket that was written for one revision must not stay for the vote on the next.
 func (r *request) removeCommentsOfEarlierVotes() {
-	for _, slot := range r.changedSlots(v1alpha2.VotePrefix) {
-		key := v1alpha2.CommentPrefix + slot
+	for _, suffix := range r.changedSuffixes(v1alpha2.VotePrefix) {
+		key := v1alpha2.CommentPrefix + suffix
 		comment, hasComment := r.annotations[key]
 		oldComment, _ := r.oldAnnotation(key)
-		if hasComment && comment == oldComment && !r.removesAnnotation(v1alpha2.VotePrefix+slot) {
+		if hasComment && comment == oldComment && !r.removesAnnotation(v1alpha2.VotePrefix+suffix) {
 			delete(r.annotations, key)
 			r.warn("The comment on your earlier vote was removed. To comment on this vote: %s",
 				r.kubectlAnnotate(key+"=TEXT"))
@@ -46,35 +46,35 @@ func (r *request) removeCommentsOfEarlierVotes() {
 
 // keepCommentOfOthers restores a comment that the request removes. Only the approver can remove it, and the operator when
 // the vote is obsolete.
-func (w *Webhook) keepCommentOfOthers(r *request, slot, voter string) {
-	if w.operatorRemovesObsolete(r, receipt.Vote, slot) {
+func (w *Webhook) keepCommentOfOthers(r *request, suffix, voter string) {
+	if w.operatorRemovesObsolete(r, receipt.Vote, suffix) {
 		return
 	}
 	if voter != r.user || r.checkPerson("vote") != nil {
-		r.restoreAnnotation(v1alpha2.CommentPrefix + slot)
+		r.restoreAnnotation(v1alpha2.CommentPrefix + suffix)
 		r.warnOfKept("The comment on vote %q was kept, because only %s can remove it, with their own credentials",
-			slot, cmp.Or(voter, unknownOwner))
+			suffix, cmp.Or(voter, unknownOwner))
 	}
 }
 
 // checkComment denies a new or changed comment, unless the approver writes it as one short line.
-func (w *Webhook) checkComment(r *request, slot, voter string) error {
+func (w *Webhook) checkComment(r *request, suffix, voter string) error {
 	switch {
 	case r.isCreate():
 		return deny("AtCreation", "You cannot create a Release with comments.\n"+
 			"Remove the annotations %s* from the manifest.", v1alpha2.CommentPrefix)
 	case voter == "":
 		return deny("Comment", "You can comment only on your own vote, and there is no vote %q.\n"+
-			"Vote first: %s", slot, r.kubectlStatement(w.voteKind()))
+			"Vote first: %s", suffix, r.kubectlStatement(w.voteKind()))
 	case voter != r.user:
 		return deny("Comment", "You can comment only on your own vote, and the vote %q belongs to %s.\nComment on your own vote: %s",
-			slot, voter, r.kubectlAnnotate(v1alpha2.CommentPrefix+"$USER=TEXT"))
+			suffix, voter, r.kubectlAnnotate(v1alpha2.CommentPrefix+"$USER=TEXT"))
 	}
 	if err := r.checkPerson("vote"); err != nil {
 		return err
 	}
 
-	comment := r.new.Annotations[v1alpha2.CommentPrefix+slot]
+	comment := r.new.Annotations[v1alpha2.CommentPrefix+suffix]
 	switch {
 	case len(comment) > receipt.MaxComment:
 		return deny("Comment", "Your comment is too long: it has %d bytes, and the limit is %d.", len(comment), receipt.MaxComment)

@@ -105,7 +105,7 @@ func (w *configWrites) hash() string {
 // wants checks who changed the data since it had a hash.
 func (w *configWrites) wants(since string, known bool, authors ...string) {
 	w.t.Helper()
-	changes := verifier().ConfigChanges(receipt.Scope("c1", "first"), v1alpha2.Secret, w.secret, w.hash())
+	changes := verifier().ConfigChanges(receipt.Audience("c1", "first"), v1alpha2.Secret, w.secret, w.hash())
 	got, all := configcopy.AuthorsSince(changes, since)
 	if !reflect.DeepEqual(got, authors) || all != known {
 		w.t.Errorf("got authors %v (%v), want %v (%v)", got, all, authors, known)
@@ -234,7 +234,7 @@ func TestConfigAuthors(t *testing.T) {
 		for i := range 17 {
 			w.write(alice, false, data(strings.Repeat("x", i+1)))
 		}
-		changes := verifier().ConfigChanges(receipt.Scope("c1", "first"), v1alpha2.Secret, w.secret, w.hash())
+		changes := verifier().ConfigChanges(receipt.Audience("c1", "first"), v1alpha2.Secret, w.secret, w.hash())
 		if _, known := configcopy.AuthorsSince(changes, ""); known || len(changes) != 17 { // the first one is unknown
 			t.Errorf("%d changes are recorded, and all authors are known: %v", len(changes), known)
 		}

@@ -59,8 +59,8 @@ func warnIfNotServing(rel *v1alpha2.Release, policies []approval.Policy, object 
 	}
 	// This text names no version, because the name of a version can change between two objects of one apply.
 	warning := "This change does not serve until Release " + rel.Name + " promotes it. " + describeStart(rel, policies) + details
-	if setback := summary.DescribeStoppedImage(status, images); setback != "" {
-		return []string{setback, warning}
+	if attempt := summary.DescribeStoppedImage(status, images); attempt != "" {
+		return []string{attempt, warning}
 	}
 	return []string{warning}
 }

@@ -91,7 +91,7 @@ func TestEffectOfAWrite(t *testing.T) {
 
 func TestAnotherChangeWithARolledBackImageSaysSoFirst(t *testing.T) {
 	rel := manifest()
-	rel.Status.Setbacks = []v1alpha2.Setback{{Kind: v1alpha2.SetbackRollback, By: "mallory", Reason: "it charges twice", Images: []string{"shop:v2"}}}
+	rel.Status.FailedAttempts = []v1alpha2.FailedAttempt{{Kind: v1alpha2.AttemptRolledBack, By: "mallory", Reason: "it charges twice", Images: []string{"shop:v2"}}}
 	got := warnIfNotServing(rel, nil, "Deployment shop", func(*v1alpha2.RevisionStatus) bool { return false }, "shop:v2")
 	if want := "Has image shop:v2, which mallory rolled back: “it charges twice”"; len(got) != 2 || got[0] != want {
 		t.Errorf("got %q, want it to begin with %q", got, want)

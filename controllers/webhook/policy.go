@@ -93,7 +93,7 @@ func (w *PolicyWebhook) reviewPolicy(ctx context.Context, req admission.Request)
 			invalid = append(invalid, problem)
 		}
 	}
-	if problems := approval.AdoptionProblems(&sent, w.Now()); len(problems) > 0 && adoptionsDiffer(&stored, &sent) {
+	if problems := approval.GracePeriodProblems(&sent, w.Now()); len(problems) > 0 && adoptionsDiffer(&stored, &sent) {
 		return admission.Denied(fmt.Sprintf("ApprovalPolicy %s is not valid:%s", sent.Name, bulletList(problems))), "Unsatisfiable"
 	}
 	if len(invalid) > 0 {

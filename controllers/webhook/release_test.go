@@ -132,21 +132,21 @@ func recorded(t testing.TB, who receipt.AuthorList) func(*v1alpha2.Release) {
 }
 
 // voted adds a vote with its receipt, one hour old.
-func voted(t testing.TB, slot, user, value string) func(*v1alpha2.Release) {
+func voted(t testing.TB, suffix, user, value string) func(*v1alpha2.Release) {
 	return func(rel *v1alpha2.Release) {
 		v := receipt.Statement{
-			Cluster: "c1", Namespace: rel.Namespace, Name: rel.Name, UID: string(rel.UID), Slot: slot, User: user,
+			Cluster: "c1", Namespace: rel.Namespace, Name: rel.Name, UID: string(rel.UID), Suffix: suffix, User: user,
 			Decision: receipt.Withdrawn, Groups: []string{"oidc:qa"}, At: noon().Add(-time.Hour), Nonce: "n0",
 		}
 		if decision, of, err := approval.ParseVote(value); err == nil {
 			v.Decision, v.Digest = string(decision), of
-			rel.Annotations[v1alpha2.VotePrefix+slot] = value
+			rel.Annotations[v1alpha2.VotePrefix+suffix] = value
 		}
 		envelope, err := signer("k").Sign(t.Context(), receipt.Vote, v)
 		if err != nil {
 			t.Fatal(err)
 		}
-		rel.Annotations[v1alpha2.ReceiptPrefix+slot] = receipt.Format(user, value, envelope)
+		rel.Annotations[v1alpha2.ReceiptPrefix+suffix] = receipt.Format(user, value, envelope)
 	}
 }
 
@@ -212,9 +212,9 @@ func person(user string, groups ...string) authenticationv1.UserInfo {
 }
 
 // receiptOf returns the content of the receipt in a slot.
-func receiptOf(t testing.TB, rel *v1alpha2.Release, slot string) receipt.Statement {
+func receiptOf(t testing.TB, rel *v1alpha2.Release, suffix string) receipt.Statement {
 	t.Helper()
-	text, err := receipt.Parse(rel.Annotations[v1alpha2.ReceiptPrefix+slot])
+	text, err := receipt.Parse(rel.Annotations[v1alpha2.ReceiptPrefix+suffix])
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -160,14 +160,14 @@ func (r *request) oldAnnotation(key string) (string, bool) {
 	return value, ok
 }
 
-// changedSlots returns the slots whose annotation with this prefix the request adds, changes or removes.
-func (r *request) changedSlots(prefix string) []string {
-	slots := receipt.Slots(r.new.Annotations, prefix)
+// changedSuffixes returns the suffixes whose annotation with this prefix the request adds, changes or removes.
+func (r *request) changedSuffixes(prefix string) []string {
+	suffixes := receipt.Suffixes(r.new.Annotations, prefix)
 	if r.old != nil {
-		slots = append(slots, receipt.Slots(r.old.Annotations, prefix)...)
+		suffixes = append(suffixes, receipt.Suffixes(r.old.Annotations, prefix)...)
 	}
-	slices.Sort(slots)
-	return slices.DeleteFunc(slices.Compact(slots), func(slot string) bool { return !r.changesAnnotation(prefix + slot) })
+	slices.Sort(suffixes)
+	return slices.DeleteFunc(slices.Compact(suffixes), func(suffix string) bool { return !r.changesAnnotation(prefix + suffix) })
 }
 
 // changesAnnotation reports whether the request adds, changes or removes an annotation.

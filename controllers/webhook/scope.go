@@ -40,7 +40,7 @@ func (w *ConfigWebhook) signChange(
 	ctx context.Context, req admission.Request, kind v1alpha2.ConfigKind, sent client.Object,
 	oldReceipt, oldHash string, change configcopy.Change,
 ) (string, error) {
-	namespaceScope, err := receiptScope(ctx, w.Reader, w.Cluster, req.Namespace)
+	audience, err := receiptAudience(ctx, w.Reader, w.Cluster, req.Namespace)
 	if err != nil {
 		return "", err
 	}
@@ -49,7 +49,7 @@ func (w *ConfigWebhook) signChange(
 		change.Backup = receipt.ConfigChangesInBackup(kind, sent, change.Hash)
 	}
 	return w.Signer.AddConfigAuthors(ctx, oldReceipt, req.UserInfo.Username, receipt.ConfigAuthors{
-		Cluster:      namespaceScope,
+		Cluster:      audience,
 		Namespace:    req.Namespace,
 		Kind:         kind,
 		Name:         req.Name,
@@ -58,8 +58,8 @@ func (w *ConfigWebhook) signChange(
 	})
 }
 
-// receiptScope returns the receipt.Scope of a namespace. It fails if the namespace is not governed.
-func receiptScope(ctx context.Context, cache client.Reader, cluster, namespace string) (string, error) {
+// receiptAudience returns the receipt.Audience of a namespace. It fails if the namespace is not governed.
+func receiptAudience(ctx context.Context, cache client.Reader, cluster, namespace string) (string, error) {
 	index := IndexMetadata()
 	key := client.ObjectKey{Namespace: namespace, Name: v1alpha2.IndexName}
 	err := cache.Get(ctx, key, index)
@@ -73,5 +73,5 @@ func receiptScope(ctx context.Context, cache client.Reader, cluster, namespace s
 	if err != nil {
 		return "", fmt.Errorf("get ReleaseIndex %s: %w", key, err)
 	}
-	return receipt.Scope(cluster, string(index.UID)), nil
+	return receipt.Audience(cluster, string(index.UID)), nil
 }

@@ -42,9 +42,9 @@ func (w *Webhook) statementKinds() []statementKind {
 // signStatement signs the statement that the request makes or withdraws. A request can have only one.
 func (w *Webhook) signStatement(ctx context.Context, r *request) error {
 	var changedKind statementKind
-	var slots []string
+	var suffixes []string
 	for _, k := range w.statementKinds() {
-		if r.isCreate() && len(r.changedSlots(k.Prefix))+len(r.changedSlots(k.ReceiptPrefix)) > 0 {
+		if r.isCreate() && len(r.changedSuffixes(k.Prefix))+len(r.changedSuffixes(k.ReceiptPrefix)) > 0 {
 			return deny("AtCreation", "You cannot create a Release with %ss.\n"+
 				"Remove the annotations %s* and %s* from the manifest.", k.Noun, k.Prefix, k.ReceiptPrefix)
 		}
@@ -54,28 +54,28 @@ func (w *Webhook) signStatement(ctx context.Context, r *request) error {
 		}
 		if len(own) > 0 {
 			changedKind = k
-			slots = append(slots, own...)
+			suffixes = append(suffixes, own...)
 		}
 	}
 
 	switch {
-	case len(slots) == 0:
+	case len(suffixes) == 0:
 		r.warnOfUncountedVote()
 		if r.guessesApproval() {
 			r.warn("This annotation approves nothing. %s", r.explainVoteSyntax())
 		}
 		return nil
-	case len(slots) > 1:
+	case len(suffixes) > 1:
 		return deny("OneVote", "You can send only one vote, break-glass or review in a request, not %d (%s).\n"+
 			"Run a separate kubectl annotate for each.",
-			len(slots), strings.Join(slots, ", "))
-	case r.removesAnnotation(changedKind.Prefix + slots[0]):
-		return w.withdrawStatement(ctx, r, changedKind, slots[0])
+			len(suffixes), strings.Join(suffixes, ", "))
+	case r.removesAnnotation(changedKind.Prefix + suffixes[0]):
+		return w.withdrawStatement(ctx, r, changedKind, suffixes[0])
 	}
-	return w.makeStatement(ctx, r, changedKind, slots[0])
+	return w.makeStatement(ctx, r, changedKind, suffixes[0])
 }
 
-// keepStatements restores the statements that the user cannot remove. It returns the slots in which
+// keepStatements restores the statements that the user cannot remove. It returns the suffixes under which
 // the user makes or withdraws one.
 //
 // Only the owner can withdraw a statement, and not together with a change of the spec. Otherwise a GitOps
@@ -83,18 +83,18 @@ func (w *Webhook) signStatement(ctx context.Context, r *request) error {
 // signature, because it never counts.
 //
 // For example, alice and bob have voted, and a request by alice removes both votes. keepStatements restores the vote of
-// bob, and returns the slot of alice. If the request also changes the spec, it restores both votes, and returns no slot.
+// bob, and returns the suffix of alice. If the request also changes the spec, it restores both votes, and returns no suffix.
 func (w *Webhook) keepStatements(r *request, k statementKind) (own []string) {
-	for _, slot := range r.changedSlots(k.Prefix) {
-		key := k.Prefix + slot
-		owner := r.slotOwner(k.Kind, slot)
+	for _, suffix := range r.changedSuffixes(k.Prefix) {
+		key := k.Prefix + suffix
+		owner := r.keyOwner(k.Kind, suffix)
 		mayWithdraw := owner == r.user && !r.specChanged
 		switch {
 		case !r.removesAnnotation(key) || mayWithdraw:
-			own = append(own, slot)
-		case owner != "" && !w.operatorRemovesObsolete(r, k.Kind, slot):
+			own = append(own, suffix)
+		case owner != "" && !w.operatorRemovesObsolete(r, k.Kind, suffix):
 			r.restoreAnnotation(key)
-			r.warnOfKept("The %s %q was kept, because %s", k.Noun, slot, r.explainWhoCanWithdraw(key, owner))
+			r.warnOfKept("The %s %q was kept, because %s", k.Noun, suffix, r.explainWhoCanWithdraw(key, owner))
 		}
 	}
 	return own
@@ -114,10 +114,10 @@ func (r *request) explainWhoCanWithdraw(key, owner string) string {
 // keepReceipts restores signatures that the request removes, and denies those that it adds or
 // changes. The webhook itself writes the signatures of the keys in own.
 func (w *Webhook) keepReceipts(r *request, k statementKind, own []string) error {
-	for _, slot := range r.changedSlots(k.ReceiptPrefix) {
-		key := k.ReceiptPrefix + slot
+	for _, suffix := range r.changedSuffixes(k.ReceiptPrefix) {
+		key := k.ReceiptPrefix + suffix
 		switch {
-		case slices.Contains(own, slot) || w.operatorRemovesObsolete(r, k.Kind, slot):
+		case slices.Contains(own, suffix) || w.operatorRemovesObsolete(r, k.Kind, suffix):
 		case r.removesAnnotation(key):
 			r.restoreAnnotation(key)
 			r.warnOfKept("Signature %s was kept, because only Countersign may change it", key)
@@ -130,31 +130,31 @@ func (w *Webhook) keepReceipts(r *request, k statementKind, own []string) error 
 }
 
 // operatorRemovesObsolete reports whether the operator removes a statement that no longer has an effect, with its receipt.
-func (w *Webhook) operatorRemovesObsolete(r *request, k receipt.Kind, slot string) bool {
+func (w *Webhook) operatorRemovesObsolete(r *request, k receipt.Kind, suffix string) bool {
 	if r.user != w.OperatorUser {
 		return false
 	}
-	_, statementStays := r.new.Annotations[k.Prefix+slot]
-	if statementStays || !r.removesAnnotation(k.ReceiptPrefix+slot) {
+	_, statementStays := r.new.Annotations[k.Prefix+suffix]
+	if statementStays || !r.removesAnnotation(k.ReceiptPrefix+suffix) {
 		return false
 	}
-	receiptText, _ := r.oldAnnotation(k.ReceiptPrefix + slot)
+	receiptText, _ := r.oldAnnotation(k.ReceiptPrefix + suffix)
 	return approval.IsObsoleteReceipt(receiptText, k.Subjects(&r.old.Status)...)
 }
 
-func (w *Webhook) withdrawStatement(ctx context.Context, r *request, k statementKind, slot string) error {
+func (w *Webhook) withdrawStatement(ctx context.Context, r *request, k statementKind, suffix string) error {
 	if err := r.checkPerson(k.verb); err != nil {
 		return err
 	}
 	if k.SignsWithdrawal {
-		return w.addReceipt(ctx, r, k, receipt.Statement{Slot: slot, Decision: receipt.Withdrawn})
+		return w.addReceipt(ctx, r, k, receipt.Statement{Suffix: suffix, Decision: receipt.Withdrawn})
 	}
-	delete(r.annotations, k.ReceiptPrefix+slot)
+	delete(r.annotations, k.ReceiptPrefix+suffix)
 	return nil
 }
 
 // makeStatement signs a new or changed statement.
-func (w *Webhook) makeStatement(ctx context.Context, r *request, k statementKind, slot string) error {
+func (w *Webhook) makeStatement(ctx context.Context, r *request, k statementKind, suffix string) error {
 	if r.specChanged {
 		return deny("WithChange", "You cannot %s and change the spec in one request.\n"+
 			"Apply the change first, then wait for the new candidate: %s", k.verb, r.kubectlGetWide())
@@ -163,12 +163,12 @@ func (w *Webhook) makeStatement(ctx context.Context, r *request, k statementKind
 		return err
 	}
 
-	s, parseErr := k.Parse(r.new.Annotations[k.Prefix+slot])
-	s.Slot = slot
+	s, parseErr := k.Parse(r.new.Annotations[k.Prefix+suffix])
+	s.Suffix = suffix
 	if s.Decision == receipt.Reject {
 		k.syntax = v1alpha2.RejectPrefix + k.syntax
 	}
-	if err := r.checkSlot(k, s); err != nil {
+	if err := r.checkKey(k, s); err != nil {
 		return err
 	}
 	if why, isMalformed := errors.AsType[approval.Explanation](parseErr); isMalformed {
@@ -185,25 +185,26 @@ func (w *Webhook) makeStatement(ctx context.Context, r *request, k statementKind
 	return w.addReceipt(ctx, r, k, s)
 }
 
-// checkSlot denies a statement under another user's annotation key, a second one by the same user,
+// checkKey denies a statement under another user's annotation key, a second one by the same user,
 // and more than a Release can have.
-func (r *request) checkSlot(k statementKind, s receipt.Statement) error {
-	if owner := r.slotOwner(k.Kind, s.Slot); owner != "" && owner != r.user {
+func (r *request) checkKey(k statementKind, s receipt.Statement) error {
+	if owner := r.keyOwner(k.Kind, s.Suffix); owner != "" && owner != r.user {
 		return deny("Slot", "The %s %q belongs to %s.\n"+
-			"Use your own name in the annotation: %s", k.Noun, s.Slot, owner, r.kubectlStatement(k))
+			"Use your own name in the annotation: %s", k.Noun, s.Suffix, owner, r.kubectlStatement(k))
 	}
-	others := slices.DeleteFunc(receipt.Slots(r.old.Annotations, k.ReceiptPrefix), func(slot string) bool { return slot == s.Slot })
+	isOwn := func(suffix string) bool { return suffix == s.Suffix }
+	others := slices.DeleteFunc(receipt.Suffixes(r.old.Annotations, k.ReceiptPrefix), isOwn)
 	for _, other := range others {
-		otherSubject := k.SlotPerSubject && approval.IsObsoleteReceipt(r.old.Annotations[k.ReceiptPrefix+other], s.Summary())
-		if r.slotOwner(k.Kind, other) == r.user && !otherSubject {
+		otherSubject := k.KeyPerSubject && approval.IsObsoleteReceipt(r.old.Annotations[k.ReceiptPrefix+other], s.Summary())
+		if r.keyOwner(k.Kind, other) == r.user && !otherSubject {
 			return deny("SecondSlot", "You already have the %s %q, and each person has only one.\n"+
 				"To change it, run: %s", k.Noun, other, r.kubectlAnnotate(k.Prefix+other+"="+k.syntax))
 		}
 	}
-	if len(others) >= k.MaxSlots {
+	if len(others) >= k.MaxKeys {
 		return deny("TooManySlots", "You cannot %s: Release %s has %d %ss, which is the limit.\n"+
 			"Ask one of their owners to withdraw. Details: %s",
-			k.verb, r.new.Name, k.MaxSlots, k.Noun, r.kubectlDescribe())
+			k.verb, r.new.Name, k.MaxKeys, k.Noun, r.kubectlDescribe())
 	}
 	return nil
 }
@@ -221,19 +222,19 @@ func (w *Webhook) addReceipt(ctx context.Context, r *request, k statementKind, s
 
 	envelope, err := w.Signer.Sign(ctx, k.Kind, s)
 	if err != nil {
-		return fmt.Errorf("annotation key %s: %w", s.Slot, err)
+		return fmt.Errorf("annotation key %s: %w", s.Suffix, err)
 	}
-	r.annotations[k.ReceiptPrefix+s.Slot] = receipt.Format(r.user, s.Summary(), envelope)
+	r.annotations[k.ReceiptPrefix+s.Suffix] = receipt.Format(r.user, s.Summary(), envelope)
 	return nil
 }
 
-// unknownOwner stands for the owner of a slot with an unreadable receipt. It is not a valid username.
+// unknownOwner stands for the owner of a key with an unreadable receipt. It is not a valid username.
 const unknownOwner = "an unknown user"
 
-// slotOwner returns the user whose statement is in a slot before the request. A slot without a receipt has
-// no owner. If the receipt is unreadable, no user can take the slot. The admission policies apply the same rule.
-func (r *request) slotOwner(k receipt.Kind, slot string) string {
-	return ownerOf(r.oldAnnotation(k.ReceiptPrefix + slot))
+// keyOwner returns the user whose statement is under a key before the request. A key without a receipt has
+// no owner. If the receipt is unreadable, no user can take the key. The admission policies apply the same rule.
+func (r *request) keyOwner(k receipt.Kind, suffix string) string {
+	return ownerOf(r.oldAnnotation(k.ReceiptPrefix + suffix))
 }
 
 func ownerOf(receiptText string, has bool) string {

@@ -39,7 +39,7 @@ func (w *Webhook) admitVote(ctx context.Context, r *request, s *receipt.Statemen
 		s.Groups = slices.Clone(r.req.UserInfo.Groups)
 	}
 	return w.checkEligible(ctx, r, policies, approval.Vote{
-		Slot:      s.Slot,
+		Suffix:    s.Suffix,
 		Decision:  approval.Decision(s.Decision),
 		Digest:    s.Digest,
 		User:      r.user,
@@ -79,18 +79,18 @@ func (r *request) warnOfUncountedVote() {
 		return
 	}
 
-	slot, voted := receipt.Vote.SlotOf(r.old, r.user)
+	suffix, voted := receipt.Vote.SuffixOf(r.old, r.user)
 	if !voted {
 		return
 	}
-	key := v1alpha2.VotePrefix + slot
+	key := v1alpha2.VotePrefix + suffix
 	advice := "first withdraw the vote: " + r.kubectlAnnotate(key+"-")
 	candidate := r.old.Status.Candidate
 	if candidate != nil && candidate.Digest != "" && !strings.HasSuffix(r.old.Annotations[key], candidate.Digest) {
 		advice = "first review the current candidate: " + r.kubectlDescribe()
 	}
 	for _, vote := range r.old.Status.Votes {
-		if vote.Key == slot && !vote.Counted {
+		if vote.Key == suffix && !vote.Counted {
 			r.warn("This request changes nothing, and your vote does not count: %s. To vote again, %s", vote.Message, advice)
 		}
 	}
@@ -107,11 +107,11 @@ func (w *Webhook) checkEligible(ctx context.Context, r *request, policies []appr
 	}
 	subject, doubt := w.approvalSubject(r)
 	others := slices.DeleteFunc(receipt.Votes(r.old, w.Cluster, w.Verifier),
-		func(v approval.Vote) bool { return v.Slot == vote.Slot })
+		func(v approval.Vote) bool { return v.Suffix == vote.Suffix })
 
 	if vote.Decision == approval.Reject {
 		mayReject, why := approval.MayReject(policies, subject, vote.User, vote.Groups, vote.Permitted...)
-		_, hasVoted := r.oldAnnotation(v1alpha2.VotePrefix + vote.Slot)
+		_, hasVoted := r.oldAnnotation(v1alpha2.VotePrefix + vote.Suffix)
 		if !mayReject && !hasVoted {
 			denied := withExplanation("You cannot reject Release "+r.new.Name, why)
 			return deny("Ineligible", "%s\nDetails: %s", denied, r.kubectlDescribe())
@@ -192,7 +192,7 @@ func (r *request) explainAuthorship(verb string) string {
 
 func (r *request) warnOfVerdict(vote approval.Vote, verdict approval.Verdict) {
 	for _, v := range verdict.Votes {
-		if v.Slot == vote.Slot && !v.Counted {
+		if v.Suffix == vote.Suffix && !v.Counted {
 			r.warn("Your vote is saved, but it does not count now: %s", v.Why)
 		}
 	}

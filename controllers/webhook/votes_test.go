@@ -103,8 +103,8 @@ func TestVoters(t *testing.T) {
 	})
 }
 
-// A slot belongs to its first user, and each user has only one.
-func TestSlots(t *testing.T) {
+// A key belongs to its first user, and each user has only one.
+func TestAnnotationKeys(t *testing.T) {
 	crowd := func(n int) *v1alpha2.Release {
 		rel := stored(t)
 		for i := range n {

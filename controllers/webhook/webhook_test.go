@@ -190,7 +190,7 @@ func FuzzHandle(f *testing.F) {
 func noVoteFromNowhere(t *testing.T, was, got *v1alpha2.Release, by authenticationv1.UserInfo) {
 	t.Helper()
 	for _, v := range receipt.Votes(got, "c1", verifier()) {
-		before := was.Annotations[vote+v.Slot] == got.Annotations[vote+v.Slot] && was.Annotations[voteReceipt+v.Slot] == got.Annotations[voteReceipt+v.Slot]
+		before := was.Annotations[vote+v.Suffix] == got.Annotations[vote+v.Suffix] && was.Annotations[voteReceipt+v.Suffix] == got.Annotations[voteReceipt+v.Suffix]
 		if v.Invalid == "" && !before && v.User != by.Username {
 			t.Errorf("%s cast a vote of %s", by.Username, v.User)
 		}

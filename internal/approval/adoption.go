@@ -11,11 +11,11 @@ import (
 	"github.com/countersign/countersign/internal/deadlines"
 )
 
-// maxAdoption is how far ahead an adoption may end.
-const maxAdoption = 14 * 24 * time.Hour
+// maxGracePeriod is how far ahead an adoption may end.
+const maxGracePeriod = 14 * 24 * time.Hour
 
-// AdoptionUntil returns the end of a namespace's entry in spec.adoptions. It is zero without such an entry.
-func AdoptionUntil(policy *v1alpha2.ApprovalPolicy, namespace string) time.Time {
+// GraceUntil returns the end of a namespace's entry in spec.adoptions. It is zero without such an entry.
+func GraceUntil(policy *v1alpha2.ApprovalPolicy, namespace string) time.Time {
 	for _, adoption := range policy.Spec.Adoptions {
 		if adoption.Namespace == namespace {
 			return adoption.Until.UTC()
@@ -31,22 +31,22 @@ func EndOfGracePeriod(policies []Policy) (deadline time.Time) {
 		if !policy.DenyUnknownAuthor {
 			continue
 		}
-		if policy.AdoptionUntil.IsZero() {
+		if policy.GraceUntil.IsZero() {
 			return time.Time{}
 		}
-		deadline = deadlines.Earliest(deadline, policy.AdoptionUntil)
+		deadline = deadlines.Earliest(deadline, policy.GraceUntil)
 	}
 	return deadline
 }
 
-// AdoptionProblems returns the mistakes in spec.adoptions, in the form of Problems.
-func AdoptionProblems(policy *v1alpha2.ApprovalPolicy, now time.Time) (problems []string) {
+// GracePeriodProblems returns the mistakes in spec.adoptions, in the form of Problems.
+func GracePeriodProblems(policy *v1alpha2.ApprovalPolicy, now time.Time) (problems []string) {
 	for _, adoption := range policy.Spec.Adoptions {
 		field := fmt.Sprintf("adoptions[namespace=%s]", adoption.Namespace)
 		if !Covers(policy, adoption.Namespace) {
 			problems = append(problems, field+" has no effect; add the namespace to spec.namespaces")
 		}
-		if adoption.Until.After(now.Add(maxAdoption)) {
+		if adoption.Until.After(now.Add(maxGracePeriod)) {
 			problems = append(problems, field+".until is more than 14 days ahead; write an earlier time")
 		}
 	}
@@ -56,7 +56,7 @@ func AdoptionProblems(policy *v1alpha2.ApprovalPolicy, now time.Time) (problems 
 // isExcusedBy reports whether a policy accepts the unknown author of an adopted application. That never covers what
 // automation writes now, a ConfigMap or Secret that has no snapshot, or the unknown author of a commit.
 func (s Subject) isExcusedBy(policy Policy) bool {
-	if !s.OnlyAdopts || policy.AdoptionUntil.IsZero() {
+	if !s.OnlyAdopts || policy.GraceUntil.IsZero() {
 		return false
 	}
 	others := s

@@ -73,13 +73,13 @@ func (e *electorate) requireExtraApproval(reviews *v1alpha2.CodeReviews) {
 		if e.unknownAuthor == "" && !distrustsAuthor {
 			continue
 		}
-		extra := seatGroup{
+		extra := requirement{
 			policyIndex: i,
-			seats:       1,
+			required:    1,
 			rule:        Rule{Name: RuleUnknownAuthor},
 			problem:     "no user can satisfy any rule of the policy",
 		}
-		for _, group := range e.seatGroups {
+		for _, group := range e.requirements {
 			if group.policyIndex == i && group.problem == "" {
 				extra.problem = ""
 				extra.acceptedRules = append(extra.acceptedRules, group.acceptedRules...)
@@ -87,7 +87,7 @@ func (e *electorate) requireExtraApproval(reviews *v1alpha2.CodeReviews) {
 				extra.rule.Groups = append(extra.rule.Groups, group.rule.Groups...)
 			}
 		}
-		e.seatGroups = append(e.seatGroups, extra)
+		e.requirements = append(e.requirements, extra)
 	}
 }
 

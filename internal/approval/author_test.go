@@ -30,24 +30,24 @@ func TestUnknownAuthors(t *testing.T) {
 	people := []approval.Vote{yes("alice", "qa"), yes("quinn", "qa"), yes("olga", "ops"), yes("oscar", "ops")}
 	cases(t, map[string]evaluation{
 		"sec/51 alone": {reason: "one person is not enough", policies: []approval.Policy{qa}, subject: of(), votes: people[:1],
-			because: v1alpha2.ReasonAwaitingApproval, filled: "1/2", seats: []string{"a/qa=alice"}, missing: []string{"a/unknownAuthorPolicy:1"}, message: "a change has an unknown author"},
+			because: v1alpha2.ReasonAwaitingApproval, filled: "1/2", needed: []string{"a/qa=alice"}, missing: []string{"a/unknownAuthorPolicy:1"}, message: "a change has an unknown author"},
 		"sec/51 one more": {reason: "two people are enough", policies: []approval.Policy{qa}, subject: of(), votes: people[:2],
-			outcome: approval.Approved, because: v1alpha2.ReasonQuorumMet, filled: "2/2", seats: []string{"a/qa=quinn", "a/unknownAuthorPolicy=alice"}},
+			outcome: approval.Approved, because: v1alpha2.ReasonQuorumMet, filled: "2/2", needed: []string{"a/qa=quinn", "a/unknownAuthorPolicy=alice"}},
 		"sec/51 of every policy": {reason: "each policy needs its own extra approver", policies: []approval.Policy{qa, ops}, subject: of(),
 			votes: []approval.Vote{people[0], people[1], people[2]}, because: v1alpha2.ReasonAwaitingApproval, filled: "3/4",
-			seats: []string{"a/qa=quinn", "a/unknownAuthorPolicy=alice", "b/ops=olga"}, missing: []string{"b/unknownAuthorPolicy:1"}},
+			needed: []string{"a/qa=quinn", "a/unknownAuthorPolicy=alice", "b/ops=olga"}, missing: []string{"b/unknownAuthorPolicy:1"}},
 		"sec/51 of every policy, the first too": {reason: "a person who matches no rule of a policy is not its extra approver", policies: []approval.Policy{qa, ops}, subject: of(),
 			votes: []approval.Vote{people[0], people[2], people[3]}, because: v1alpha2.ReasonAwaitingApproval, filled: "3/4",
-			seats: []string{"a/qa=alice", "b/ops=oscar", "b/unknownAuthorPolicy=olga"}, missing: []string{"a/unknownAuthorPolicy:1"}},
+			needed: []string{"a/qa=alice", "b/ops=oscar", "b/unknownAuthorPolicy=olga"}, missing: []string{"a/unknownAuthorPolicy:1"}},
 		"sec/51 of every policy, all": {reason: "each policy has its extra approver", policies: []approval.Policy{qa, ops}, subject: of(), votes: people,
-			outcome: approval.Approved, because: v1alpha2.ReasonQuorumMet, filled: "4/4", seats: []string{"a/qa=quinn", "a/unknownAuthorPolicy=alice", "b/ops=oscar", "b/unknownAuthorPolicy=olga"}},
+			outcome: approval.Approved, because: v1alpha2.ReasonQuorumMet, filled: "4/4", needed: []string{"a/qa=quinn", "a/unknownAuthorPolicy=alice", "b/ops=oscar", "b/unknownAuthorPolicy=olga"}},
 		"sec/51 with the same people": {reason: "a person with a seat of one policy is not the extra approver of another", policies: []approval.Policy{qa, again}, subject: of(), votes: people[:2],
-			because: v1alpha2.ReasonAwaitingApproval, filled: "2/4", seats: []string{"a/qa=quinn", "c/qa=alice"}, missing: []string{"a/unknownAuthorPolicy:1", "c/unknownAuthorPolicy:1"}},
+			because: v1alpha2.ReasonAwaitingApproval, filled: "2/4", needed: []string{"a/qa=quinn", "c/qa=alice"}, missing: []string{"a/unknownAuthorPolicy:1", "c/unknownAuthorPolicy:1"}},
 		"sec/51 refused": {reason: "a policy can refuse unknown authors", policies: []approval.Policy{qa, refusing}, subject: of(), votes: people,
 			outcome: approval.Blocked, because: v1alpha2.ReasonAuthorsUnknown, message: "policy d denies unknown authors; a person has to apply the change"},
 		"Expired": {reason: "an approval for the extra seat expires as under the rule that its voter matches", policies: []approval.Policy{ops, with(again, validFor(10*time.Hour))}, subject: of(),
 			votes:   []approval.Vote{people[2], aged(11*time.Hour, yes("alice", "qa")), people[1]},
-			because: v1alpha2.ReasonAwaitingApproval, seats: []string{"b/ops=olga", "c/qa=quinn"}},
+			because: v1alpha2.ReasonAwaitingApproval, needed: []string{"b/ops=olga", "c/qa=quinn"}},
 	})
 	silent := approval.Policy{Name: "company", Windows: nightly(), DenyUnknownAuthor: true}
 	cases(t, map[string]evaluation{
@@ -91,7 +91,7 @@ func TestDefaultsOfAPolicyWithoutRules(t *testing.T) {
 		policies: []approval.Policy{with(policy("a", group("qa", 1, "qa")), validFor(72*time.Hour)), policy("company")},
 		subject:  approval.Subject{Digest: candidate, Authors: []string{bot}, AuthorsKnown: true},
 		votes:    []approval.Vote{aged(48*time.Hour, yes("alice", "qa")), yes("quinn", "qa")},
-		outcome:  approval.Approved, because: v1alpha2.ReasonQuorumMet, filled: "2/2", seats: []string{"a/qa=quinn", "a/unknownAuthorPolicy=alice"},
+		outcome:  approval.Approved, because: v1alpha2.ReasonQuorumMet, filled: "2/2", needed: []string{"a/qa=quinn", "a/unknownAuthorPolicy=alice"},
 	}.run(t)
 }
 
@@ -120,7 +120,7 @@ func TestOnlyNamedUsersArePeople(t *testing.T) {
 		"two people": {"dev", "alice", true}, "sec/239 a pipeline votes": {"dev", "ci", false}, "sec/239 a pipeline is the author": {"ci", "alice", false},
 	} {
 		t.Run(name, func(t *testing.T) {
-			votes := []approval.Vote{{Slot: "a", Decision: approval.Approve, Digest: candidate, User: tc.voter, Groups: []string{"qa"}, At: noon()}}
+			votes := []approval.Vote{{Suffix: "a", Decision: approval.Approve, Digest: candidate, User: tc.voter, Groups: []string{"qa"}, At: noon()}}
 			if got := approval.Evaluate(policies, by(tc.author), votes, noon()); got.QuorumMet != tc.want {
 				t.Errorf("the verdict is %q", got.Message)
 			}

@@ -21,7 +21,7 @@ func TrustedTo(policies []Policy, action v1alpha2.AutomationAction) []string {
 	}
 	for _, p := range policies {
 		restrictsWithOwnList := !p.allowsPromotions() && len(p.TrustedAutomation) > 0
-		if !p.hasNoSeats() || restrictsWithOwnList {
+		if !p.requiresNoApproval() || restrictsWithOwnList {
 			named := p.trustedTo(action)
 			users = slices.DeleteFunc(users, func(user string) bool { return !slices.Contains(named, user) })
 		}

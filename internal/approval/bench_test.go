@@ -11,8 +11,8 @@ import (
 	"github.com/countersign/countersign/internal/approval"
 )
 
-// BenchmarkEvaluate judges 32 votes on 16 seats. The first half of the voters matches every rule.
-// So voters who match few rules make them change their seats.
+// BenchmarkEvaluate judges 32 votes on 16 required approvals. The first half of the voters matches every rule.
+// So voters who match few rules make them change their required approvals.
 func BenchmarkEvaluate(b *testing.B) {
 	for name, count := range map[string]int{"Approved": 16, "Pending": 15} {
 		b.Run(name, func(b *testing.B) {

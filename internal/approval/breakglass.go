@@ -40,8 +40,8 @@ type BreakGlass struct {
 
 // BreakGlassRequest is a break-glass request, read from its annotation and from its verified receipt.
 type BreakGlassRequest struct {
-	// Slot is the last part of the annotation's key. The requester chooses it.
-	Slot string
+	// Suffix is the last part of the annotation's key. The requester chooses it.
+	Suffix string
 	// Digest, Ticket and Reason come from the annotation. They are empty if it cannot be parsed.
 	Digest, Ticket, Reason string
 	// ID identifies this use of break-glass. ID, User, Groups and At come from the verified receipt.
@@ -215,7 +215,7 @@ type BreakGlassSelection struct {
 	Ignored []BreakGlassRequest
 }
 
-// SelectBreakGlass finds the first valid request, in the order of the slots.
+// SelectBreakGlass finds the first valid request, in the order of the keys.
 //
 // If an author is unknown, the requester could be that author. The use then needs the requests of two people, because at
 // least one of them has not written the change.
@@ -301,10 +301,10 @@ func ReviewWithin(policies []Policy) time.Duration {
 // BreakGlassReview is the review of a use of break-glass, read from its annotation and from its
 // verified receipt.
 type BreakGlassReview struct {
-	// Slot, ID, Verdict and Comment come from the annotation. ID is that of the reviewed use.
-	Slot, ID string
-	Verdict  v1alpha2.ReviewVerdict
-	Comment  string
+	// Suffix, ID, Verdict and Comment come from the annotation. ID is that of the reviewed use.
+	Suffix, ID string
+	Verdict    v1alpha2.ReviewVerdict
+	Comment    string
 	// User, Groups and At come from the verified receipt.
 	User   string
 	Groups []string
@@ -379,7 +379,7 @@ func MayReview(
 	if why := e.whyCouldBeUnlistedAuthor(user); why.Reason != "" && RequiresAttestations(policies) {
 		return false, why
 	}
-	if len(e.seatGroups) > 0 && !slices.Contains(e.matchingSeatGroups(user, groups, permitted), true) {
+	if len(e.requirements) > 0 && !slices.Contains(e.matchingRequirements(user, groups, permitted), true) {
 		return false, e.explainNoMatchingRule(user)
 	}
 	return true, Explanation{}
@@ -390,14 +390,14 @@ func MayReview(
 func WhyNobodyCanReview(policies []Policy, subject Subject, by []string) Explanation {
 	e := newElectorate(policies, subject)
 	var users []string
-	for _, group := range e.seatGroups {
+	for _, group := range e.requirements {
 		if len(group.rule.Groups) > 0 || group.rule.RBAC {
 			return Explanation{}
 		}
 		users = append(users, group.rule.Users...)
 	}
 	users = sortedSet(users)
-	if len(e.seatGroups) == 0 || len(users) > MaxVotes { // each user costs time, and so many are not all authors
+	if len(e.requirements) == 0 || len(users) > MaxVotes { // each user costs time, and so many are not all authors
 		return Explanation{}
 	}
 	for _, user := range users {

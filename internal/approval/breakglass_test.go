@@ -25,7 +25,7 @@ func withBreakGlass(name string) approval.Policy {
 }
 
 func breakGlass() approval.BreakGlassRequest {
-	return approval.BreakGlassRequest{Slot: "erin", Digest: candidate, Ticket: "INC-1", Reason: "checkout is down", User: "erin", Groups: []string{"sre"}, At: noon().Add(-time.Minute)}
+	return approval.BreakGlassRequest{Suffix: "erin", Digest: candidate, Ticket: "INC-1", Reason: "checkout is down", User: "erin", Groups: []string{"sre"}, At: noon().Add(-time.Minute)}
 }
 
 func byDev() approval.Subject {
@@ -247,7 +247,7 @@ func withUnknownAuthor() approval.Subject {
 
 func requestOf(user string, age time.Duration) approval.BreakGlassRequest {
 	g := breakGlass()
-	g.Slot, g.User, g.ID, g.At = user, user, "id-of-"+user, noon().Add(-age)
+	g.Suffix, g.User, g.ID, g.At = user, user, "id-of-"+user, noon().Add(-age)
 	return g
 }
 
@@ -339,8 +339,8 @@ func TestAnUnknownAuthorCostsASecondPerson(t *testing.T) {
 func TestBreakGlassUnderAPolicyThatRefusesUnknownAuthors(t *testing.T) {
 	refusing := with(withBreakGlass("a"), func(p *approval.Policy) { p.DenyUnknownAuthor = true })
 	frozen := with(refusing, func(p *approval.Policy) { p.ChangeFreeze = "the audit" })
-	approves := approval.Vote{Slot: "alice", Decision: approval.Approve, Digest: candidate, User: "alice", Groups: []string{"qa"}, At: noon()}
-	vetoes := approval.Vote{Slot: "dev", Decision: approval.Reject, Digest: candidate, User: "dev", At: noon()}
+	approves := approval.Vote{Suffix: "alice", Decision: approval.Approve, Digest: candidate, User: "alice", Groups: []string{"qa"}, At: noon()}
+	vetoes := approval.Vote{Suffix: "dev", Decision: approval.Reject, Digest: candidate, User: "dev", At: noon()}
 	incomplete := withUnknownAuthor()
 	incomplete.AuthorsKnown = false
 	for name, tc := range map[string]struct {

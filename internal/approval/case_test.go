@@ -30,9 +30,9 @@ type evaluation struct {
 	outcome  approval.Outcome
 	because  string            // the expected Reason
 	filled   string            // "filled/total"
-	seats    []string          // "policy/rule=user"
+	needed   []string          // "policy/rule=user"
 	missing  []string          // "policy/rule:count"
-	why      map[string]string // by slot, a part of the explanation. It begins with "+" if the vote counts
+	why      map[string]string // by key, a part of the explanation. It begins with "+" if the vote counts
 	message  string            // a part of the message
 }
 
@@ -49,8 +49,8 @@ func (tc evaluation) run(t *testing.T) {
 	if got := fmt.Sprintf("%d/%d", v.Filled, v.Total); tc.filled != "" && got != tc.filled {
 		t.Errorf("%s: got %s filled, want %s", tc.reason, got, tc.filled)
 	}
-	if got := seatNames(v.Seats); !slices.Equal(got, tc.seats) {
-		t.Errorf("%s: got seats %v, want %v", tc.reason, got, tc.seats)
+	if got := approverNames(v.Approvals); !slices.Equal(got, tc.needed) {
+		t.Errorf("%s: got seats %v, want %v", tc.reason, got, tc.needed)
 	}
 	if got := missingNames(v.Missing); tc.missing != nil && !slices.Equal(got, tc.missing) {
 		t.Errorf("%s: got missing %v, want %v", tc.reason, got, tc.missing)
@@ -58,11 +58,11 @@ func (tc evaluation) run(t *testing.T) {
 	if !strings.Contains(v.Message, tc.message) || v.Message == "" {
 		t.Errorf("%s: the message is %q, want %q in it", tc.reason, v.Message, tc.message)
 	}
-	for slot, want := range tc.why {
-		i := slices.IndexFunc(v.Votes, func(e approval.ExplainedVote) bool { return e.Slot == slot })
+	for suffix, want := range tc.why {
+		i := slices.IndexFunc(v.Votes, func(e approval.ExplainedVote) bool { return e.Suffix == suffix })
 		want, counted := strings.CutPrefix(want, "+")
 		if i < 0 || v.Votes[i].Counted != counted || !strings.Contains(v.Votes[i].Why, want) {
-			t.Errorf("%s: slot %s: counted %v and %q in %+v", tc.reason, slot, counted, want, v.Votes)
+			t.Errorf("%s: slot %s: counted %v and %q in %+v", tc.reason, suffix, counted, want, v.Votes)
 		}
 	}
 	checkSentences(t, v)
@@ -82,8 +82,8 @@ func checkSentences(t *testing.T, v approval.Verdict) {
 	}
 }
 
-func seatNames(seats []approval.Seat) (names []string) {
-	for _, s := range seats {
+func approverNames(approvals []approval.Approval) (names []string) {
+	for _, s := range approvals {
 		names = append(names, s.Policy+"/"+s.Rule+"="+s.User)
 	}
 	return names
@@ -103,9 +103,9 @@ func cases(t *testing.T, table map[string]evaluation) {
 	}
 }
 
-// yes returns an approval of the candidate. The slot has the name of the user.
+// yes returns an approval of the candidate. The key has the name of the user.
 func yes(user string, groups ...string) approval.Vote {
-	return approval.Vote{Slot: user, Decision: approval.Approve, Digest: candidate, User: user, Groups: groups, At: noon().Add(-time.Hour)}
+	return approval.Vote{Suffix: user, Decision: approval.Approve, Digest: candidate, User: user, Groups: groups, At: noon().Add(-time.Hour)}
 }
 
 // no returns a rejection of the candidate.
@@ -115,8 +115,8 @@ func no(user string, groups ...string) approval.Vote {
 	return v
 }
 
-func in(slot string, v approval.Vote) approval.Vote {
-	v.Slot = slot
+func in(suffix string, v approval.Vote) approval.Vote {
+	v.Suffix = suffix
 	return v
 }
 

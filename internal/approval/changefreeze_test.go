@@ -17,9 +17,9 @@ func TestChangeFreezeBlocksOnlyPromotions(t *testing.T) {
 	frozen := func(p *approval.Policy) { p.ChangeFreeze = "INC-1" }
 	cases(t, map[string]evaluation{
 		"OfThePolicy": {reason: "approvals do not override a change freeze", policies: []approval.Policy{with(qa, frozen)}, votes: []approval.Vote{yes("bob")},
-			because: v1alpha2.ReasonChangeFreeze, filled: "1/1", seats: []string{"prod/qa=bob"}, message: "policy prod has a change freeze: INC-1"},
+			because: v1alpha2.ReasonChangeFreeze, filled: "1/1", needed: []string{"prod/qa=bob"}, message: "policy prod has a change freeze: INC-1"},
 		"OfAnother": {reason: "a policy with only a change freeze blocks promotions, too", policies: []approval.Policy{qa, with(policy("stop"), frozen)}, votes: []approval.Vote{yes("bob")},
-			because: v1alpha2.ReasonChangeFreeze, filled: "1/1", seats: []string{"prod/qa=bob"}, message: "kubectl delete approvalpolicy stop"},
+			because: v1alpha2.ReasonChangeFreeze, filled: "1/1", needed: []string{"prod/qa=bob"}, message: "kubectl delete approvalpolicy stop"},
 		"Open": {reason: "the message also says which approvals are missing", policies: []approval.Policy{with(qa, frozen)}, because: v1alpha2.ReasonChangeFreeze, message: "approvers can vote meanwhile"},
 		"HoldAlone": {reason: "a policy without rules approves nothing", policies: []approval.Policy{with(policy("stop"), frozen)}, votes: []approval.Vote{yes("bob")},
 			outcome: approval.Blocked, because: v1alpha2.ReasonNoPolicy},

@@ -10,8 +10,8 @@
 //		// promote the candidate
 //	}
 //
-// A policy has rules, and each rule requires a number of approvals. The code calls each required approval a
-// `seat`. For example, a policy that requires one person from qa and one from security has two required
+// A policy has rules, and each rule requires a number of approvals.
+// For example, a policy that requires one person from qa and one from security has two required
 // approvals. An approval counts if the rule accepts its approver, and the approver is not an author. Each
 // person counts only once, even if they are in both groups.
 //

@@ -31,7 +31,7 @@ func Eligibility(policies []Policy, subject Subject, user string, groups []strin
 	if why := e.whyExcluded(user); why.Reason != "" {
 		return false, why
 	}
-	if !slices.Contains(e.matchingSeatGroups(user, groups, permitted), true) {
+	if !slices.Contains(e.matchingRequirements(user, groups, permitted), true) {
 		return false, e.explainNoMatchingRule(user)
 	}
 	return true, Explanation{}
@@ -62,7 +62,7 @@ func MayReject(policies []Policy, subject Subject, user string, groups []string,
 	if isAuthor || e.persons.hasOtherAccounts(user) {
 		return true, Explanation{}
 	}
-	for _, group := range e.seatGroups {
+	for _, group := range e.requirements {
 		if group.acceptsVoter(user, groups, permitted) {
 			return true, Explanation{}
 		}
@@ -98,7 +98,7 @@ type ValidVote struct {
 	Rules []string
 }
 
-// ValidVotes returns the valid votes on a subject, sorted by slot. They include rejections without a veto, and approvals
+// ValidVotes returns the valid votes on a subject, sorted by key. They include rejections without a veto, and approvals
 // that have expired or are not needed.
 func ValidVotes(policies []Policy, subject Subject, votes []Vote) (valid []ValidVote) {
 	b := newBallot(policies, subject, votes)
@@ -118,7 +118,7 @@ func ValidVotes(policies []Policy, subject Subject, votes []Vote) (valid []Valid
 
 // rulesOf returns the rules of the policies that accept an approver.
 func (e *electorate) rulesOf(v Vote) (rules []string) {
-	for _, group := range e.seatGroups {
+	for _, group := range e.requirements {
 		isEligible := group.acceptsVoter(v.User, v.Groups, v.Permitted) || e.mayVeto(group, v.User, v.Groups, v.Permitted)
 		if isEligible && group.rule.Name != RuleUnknownAuthor {
 			rules = append(rules, e.ruleLabel(group))

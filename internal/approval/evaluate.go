@@ -17,19 +17,19 @@ import (
 type ballot struct {
 	electorate
 	subject Subject
-	// votes has the votes that people have cast, sorted by slot, and then one entry for each code review.
+	// votes has the votes that people have cast, sorted by key, and then one entry for each code review.
 	votes []ExplainedVote
 	// castCount is how many votes people have cast. So it is also the index of the first code review in votes.
 	castCount int
 	// reviewsByChange has the indexes in votes of the code reviews, for each change.
 	reviewsByChange [][]int
-	// matchesRule says whether the approver matches the rule, by vote and seatGroup. It is false for all
+	// matchesRule says whether the approver matches the rule, by vote and requirement. It is false for all
 	// approvers if the rule is unsatisfiable.
 	matchesRule [][]bool
 	// approvals has the indexes in votes of the approvals that count unless they have expired, the earliest first.
 	approvals []int
-	// rejectionSlots has the slot of a rejection, by the ID of the person.
-	rejectionSlots map[string]string
+	// rejectionSuffixes has the suffix of a rejection, by the ID of the person.
+	rejectionSuffixes map[string]string
 	// window says when the change windows allow a switch.
 	window changeWindow
 }
@@ -66,22 +66,22 @@ func Evaluate(policies []Policy, subject Subject, votes []Vote, now time.Time) V
 	}
 	b.addReviews()
 	b.window = windowAt(policies, now)
-	seating := b.fillSeats(b.window.earliestSwitch)
-	b.explainApprovals(seating, now)
+	assignment := b.assignApprovers(b.window.earliestSwitch)
+	b.explainApprovals(assignment, now)
 
 	verdict := Verdict{
 		Outcome:   Pending,
 		Reason:    v1alpha2.ReasonAwaitingApproval,
-		Seats:     seating.filledSeats(),
+		Approvals: assignment.countedApprovals(),
 		Reviewers: b.countedReviewers(),
 		Votes:     b.votes[:b.castCount],
-		Missing:   seating.missingApprovals(),
+		Missing:   assignment.missingApprovals(),
 		Vetoes:    b.vetoingUsers(),
 	}
-	verdict.Filled, verdict.Total = seating.countSeats()
+	verdict.Filled, verdict.Total = assignment.countApprovals()
 	// whyNotReady has checked that a policy allows promotions. If no policy requires approvals, that policy needs no approval.
 	needsNoApproval := len(b.policies) == 0
-	hasEnoughApprovals := seating.isComplete() || needsNoApproval
+	hasEnoughApprovals := assignment.isComplete() || needsNoApproval
 	verdict.QuorumMet = hasEnoughApprovals && len(verdict.Vetoes) == 0
 	b.setOutcome(&verdict, policies, now)
 	return verdict
@@ -173,10 +173,10 @@ func (b *ballot) describeMissingApprovals(v *Verdict, policies []Policy) Delay {
 
 func newBallot(policies []Policy, subject Subject, votes []Vote) *ballot {
 	b := &ballot{
-		electorate:     newElectorate(policies, subject),
-		subject:        subject,
-		rejectionSlots: map[string]string{},
-		castCount:      len(votes),
+		electorate:        newElectorate(policies, subject),
+		subject:           subject,
+		rejectionSuffixes: map[string]string{},
+		castCount:         len(votes),
 	}
 	for _, v := range votes {
 		b.votes = append(b.votes, ExplainedVote{Vote: v})
@@ -185,11 +185,11 @@ func newBallot(policies []Policy, subject Subject, votes []Vote) *ballot {
 	return b
 }
 
-// compareVotes sorts votes by slot. It compares all fields, so the order of the input never
+// compareVotes sorts votes by key. It compares all fields, so the order of the input never
 // matters.
 func compareVotes(a, b Vote) int {
 	return cmp.Or(
-		strings.Compare(a.Slot, b.Slot),
+		strings.Compare(a.Suffix, b.Suffix),
 		a.At.Compare(b.At),
 		strings.Compare(a.User, b.User),
 		strings.Compare(string(a.Decision), string(b.Decision)),
@@ -276,7 +276,7 @@ func (b *ballot) classifyVotes() {
 		if v.Decision != Approve {
 			continue
 		}
-		b.matchesRule[i] = b.matchingSeatGroups(v.User, v.Groups, v.Permitted)
+		b.matchesRule[i] = b.matchingRequirements(v.User, v.Groups, v.Permitted)
 		v.Why = b.whyIneligible(i)
 		if v.Why == "" {
 			b.approvals = append(b.approvals, i)
@@ -285,10 +285,10 @@ func (b *ballot) classifyVotes() {
 	slices.SortStableFunc(b.approvals, func(x, y int) int { return b.votes[x].At.Compare(b.votes[y].At) })
 }
 
-// matchingSeatGroups returns for each seatGroup whether the approver matches its rule.
-func (e *electorate) matchingSeatGroups(user string, groups, permitted []string) []bool {
-	matches := make([]bool, len(e.seatGroups))
-	for i, group := range e.seatGroups {
+// matchingRequirements returns for each requirement whether the approver matches its rule.
+func (e *electorate) matchingRequirements(user string, groups, permitted []string) []bool {
+	matches := make([]bool, len(e.requirements))
+	for i, group := range e.requirements {
 		matches[i] = group.problem == "" && group.acceptsVoter(user, groups, permitted)
 	}
 	return matches
@@ -298,13 +298,13 @@ func (e *electorate) matchingSeatGroups(user string, groups, permitted []string)
 func (b *ballot) applyRejection(vote int) {
 	v := &b.votes[vote]
 	v.Rejects = true
-	b.rejectionSlots[b.persons.personID(v.User)] = v.Slot
+	b.rejectionSuffixes[b.persons.personID(v.User)] = v.Suffix
 	if _, isAuthor := b.findAuthorAccount(v.User); isAuthor {
 		v.Counted = true
 		v.Why = messageAuthorVeto
 		return
 	}
-	for _, group := range b.seatGroups {
+	for _, group := range b.requirements {
 		if b.mayVeto(group, v.User, v.Groups, v.Permitted) {
 			v.Counted = true
 			v.Rule = b.ruleLabel(group)

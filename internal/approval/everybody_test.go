@@ -27,7 +27,7 @@ func fewVote(t *testing.T) {
 	if len(all.votes) > 2*MaxVotes {
 		t.Errorf("%d people vote", len(all.votes))
 	}
-	for _, where := range all.seatGroups {
+	for _, where := range all.requirements {
 		if n := len(where.acceptedRules[0].Groups); n != 1 {
 			t.Errorf("each vote is compared with %d groups of %s", n, where.rule.Name)
 		}
@@ -44,7 +44,7 @@ func TestEverybodyWithManyUsers(t *testing.T) {
 	if n := len(b.unanimousBallot().votes); n > 2*MaxVotes {
 		t.Errorf("%d people vote", n)
 	}
-	if got := b.seatGroups[0].acceptedRules[0]; len(got.Users) != len(rule.Users) {
+	if got := b.requirements[0].acceptedRules[0]; len(got.Users) != len(rule.Users) {
 		t.Errorf("the rule of the real ballot is now %+v", got)
 	}
 }

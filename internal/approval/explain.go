@@ -85,8 +85,8 @@ func (b *ballot) whyInvalid(v Vote) string {
 // whyIneligible says why an approval can never count, or returns an empty string.
 func (b *ballot) whyIneligible(vote int) string {
 	v := &b.votes[vote]
-	if slot, ok := b.rejectionSlots[b.persons.personID(v.User)]; ok {
-		return fmt.Sprintf("the same person rejects as %s; withdraw the rejection so that this vote counts", slot)
+	if suffix, ok := b.rejectionSuffixes[b.persons.personID(v.User)]; ok {
+		return fmt.Sprintf("the same person rejects as %s; withdraw the rejection so that this vote counts", suffix)
 	}
 	if why := b.whyExcluded(v.User); why.Reason != "" {
 		return why.String()
@@ -116,7 +116,7 @@ func (e *electorate) whyExcluded(user string) Explanation {
 // explainNoMatchingRule says that no rule accepts the user, and lists the rules that other people can satisfy.
 func (e *electorate) explainNoMatchingRule(user string) Explanation {
 	var rules []string
-	for _, group := range e.seatGroups {
+	for _, group := range e.requirements {
 		if group.problem == "" {
 			rules = append(rules, e.ruleLabel(group))
 		}
@@ -133,35 +133,35 @@ func (e *electorate) explainNoMatchingRule(user string) Explanation {
 
 // explainApprovals says for each of b.approvals why it counts, has expired, or is not needed. A later step
 // overwrites the explanation of an earlier step.
-func (b *ballot) explainApprovals(s *seating, now time.Time) {
+func (b *ballot) explainApprovals(s *assignment, now time.Time) {
 	for _, vote := range b.approvals {
 		v := &b.votes[vote]
 		switch {
 		case v.At.After(now.Add(ClockSkew)):
 			v.Why = messageFromFuture
-		case !s.isValidForAnySeat(vote):
+		case !s.isValidForAnyRule(vote):
 			v.Why = b.explainExpiry(vote, now)
-		case len(b.reviewsByChange) > 0: // This text stays only for a vote that assignSeatsForChange leaves out.
+		case len(b.reviewsByChange) > 0: // This text stays only for a vote that assignForChange leaves out.
 			v.Why = "no policy lists the ID of the approver's Git account in spec.people, so they could be one of the reviewers; ask the " +
 				"platform team to add it"
 		}
 	}
 	for _, change := range s.perChange {
-		b.explainSeats(change)
+		b.explainAssignment(change)
 	}
-	b.explainSeats(s)
+	b.explainAssignment(s)
 	for _, person := range s.voters {
 		b.explainUnusedApprovals(person)
 	}
 }
 
-// explainSeats marks the approvals that a rule needs as counted.
-func (b *ballot) explainSeats(s *seating) {
+// explainAssignment marks the approvals that a rule needs as counted.
+func (b *ballot) explainAssignment(s *assignment) {
 	for groupIndex, holders := range s.holders {
 		for _, holder := range holders {
 			v := &b.votes[s.approvalFor(holder, groupIndex)]
 			v.Counted = true
-			v.Rule = b.ruleLabel(b.seatGroups[groupIndex])
+			v.Rule = b.ruleLabel(b.requirements[groupIndex])
 			v.Why = "it counts for " + v.Rule
 		}
 	}
@@ -187,7 +187,7 @@ func (b *ballot) explainUnusedApprovals(person voter) {
 		case b.isCodeReview(primary):
 			v.Why = "the same person already counts with a code review, and each person counts once"
 		default:
-			v.Why = fmt.Sprintf("the same person also votes as %s, and each person counts once", b.votes[primary].Slot)
+			v.Why = fmt.Sprintf("the same person also votes as %s, and each person counts once", b.votes[primary].Suffix)
 		}
 	}
 }
@@ -196,7 +196,7 @@ func (b *ballot) explainUnusedApprovals(person voter) {
 // valid longest.
 func (b *ballot) explainExpiry(vote int, now time.Time) string {
 	var longest *Policy
-	for groupIndex, group := range b.seatGroups {
+	for groupIndex, group := range b.requirements {
 		if !b.matchesRule[vote][groupIndex] {
 			continue
 		}

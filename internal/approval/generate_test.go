@@ -83,7 +83,7 @@ func someSubject(t *rapid.T) approval.Subject {
 
 func someVote(t *rapid.T, i int) approval.Vote {
 	v := approval.Vote{
-		Slot: fmt.Sprintf("s%d", i), Decision: approval.Approve, Digest: candidate, Groups: someGroups(t),
+		Suffix: fmt.Sprintf("s%d", i), Decision: approval.Approve, Digest: candidate, Groups: someGroups(t),
 		User: rapid.SampledFrom([]string{"u1", "u2", "u3", "u4", "u5", "u6", "dev"}).Draw(t, "user"),
 		At:   noon().Add(-rapid.SampledFrom([]time.Duration{0, 30, 59, 60, 61, 100, -1, -2}).Draw(t, "age") * time.Minute),
 	}

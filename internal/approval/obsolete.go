@@ -12,7 +12,7 @@ import (
 )
 
 // IsObsoleteReceipt reports whether the vote beside this receipt no longer has an effect. That is so if the vote was withdrawn, is
-// unreadable, or is about none of the given digests or IDs. Another person may then use its slot. The admission
+// unreadable, or is about none of the given digests or IDs. Another person may then use its key. The admission
 // policies compare the same parts of the receipt.
 func IsObsoleteReceipt(receipt string, digests ...string) bool {
 	for _, digest := range digests {

@@ -12,7 +12,7 @@ import (
 )
 
 // oracle is a second, simple implementation of Evaluate, which tests compare it with. It tries
-// every way to assign people to seats and shares no code with Evaluate.
+// every way to assign people to required approvals and shares no code with Evaluate.
 type oracle struct {
 	policies []approval.Policy
 	subject  approval.Subject
@@ -122,13 +122,13 @@ func (o oracle) may(person string, p approval.Policy, r approval.Rule) bool {
 	return slices.ContainsFunc(o.votes, func(v approval.Vote) bool { return o.one(person, v.User) && o.good(p, r, v) })
 }
 
-// seated returns how many seats can be filled at the same time, and how many there are. For each
-// set of people, it stores how many seats they can fill.
-func (o oracle) seated() (filled, seats int) {
+// assigned returns how many required approvals can be filled at the same time, and how many there are. For each
+// set of people, it stores how many required approvals they can fill.
+func (o oracle) assigned() (filled, required int) {
 	people := o.people()
 	best := map[uint64]int{0: 0}
 	sit := func(may func(person string) bool) {
-		seats++
+		required++
 		next := map[uint64]int{}
 		for set, n := range best {
 			next[set] = max(next[set], n)
@@ -142,11 +142,11 @@ func (o oracle) seated() (filled, seats int) {
 	}
 	for _, p := range o.requiringApproval() {
 		for _, r := range p.Rules {
-			seats := r.RequiredApprovals
-			if seats < 1 || seats > 64 {
-				seats = 1
+			required := r.RequiredApprovals
+			if required < 1 || required > 64 {
+				required = 1
 			}
-			for range seats {
+			for range required {
 				sit(func(person string) bool { return o.may(person, p, r) })
 			}
 		}
@@ -159,7 +159,7 @@ func (o oracle) seated() (filled, seats int) {
 	for _, n := range best {
 		filled = max(filled, n)
 	}
-	return filled, seats
+	return filled, required
 }
 
 // needsExtra reports whether an unknown author makes an extra approval necessary.
@@ -186,7 +186,7 @@ func (o oracle) refused() string {
 }
 
 func (o oracle) outcome() approval.Outcome {
-	filled, seats := o.seated()
+	filled, required := o.assigned()
 	switch {
 	case len(o.requiringApproval()) == 0:
 		return approval.Blocked
@@ -200,7 +200,7 @@ func (o oracle) outcome() approval.Outcome {
 		return approval.Rejected
 	case o.refused() != "":
 		return approval.Blocked
-	case filled == seats && seats > 0 && !o.frozen():
+	case filled == required && required > 0 && !o.frozen():
 		return approval.Approved
 	}
 	return approval.Pending

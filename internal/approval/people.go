@@ -106,13 +106,13 @@ func (p personIndex) personID(user string) string {
 // nameOf returns the person's name for messages, or the account if they have none.
 func (p personIndex) nameOf(user string) string { return cmp.Or(p.nameByID[p.personID(user)], user) }
 
-// seatGroup is a rule with its required approvals. The policy ExcessName has a seatGroup that is unsatisfiable.
-type seatGroup struct {
+// requirement is a rule with its required approvals. The policy ExcessName has a requirement that is unsatisfiable.
+type requirement struct {
 	// policyIndex is the index of the rule's policy in electorate.policies.
 	policyIndex int
 	rule        Rule
-	// `seats` is how many approvals the rule requires.
-	seats int
+	// required is how many approvals the rule requires.
+	required int
 	// problem says why the rule is unsatisfiable, or is empty.
 	problem string
 	// acceptedRules are the rules whose approvers can give these approvals. The extra approval for an unknown author has several.
@@ -129,8 +129,8 @@ type namedRule struct {
 type electorate struct {
 	// policies are the policies that require approvals, sorted by name.
 	policies []Policy
-	// seatGroups has the required approvals of all these policies.
-	seatGroups []seatGroup
+	// requirements has the required approvals of all these policies.
+	requirements []requirement
 	// persons says which accounts belong to the same person.
 	persons personIndex
 	// personRule says which users are people, and not automation.
@@ -169,7 +169,7 @@ func newElectorate(policies []Policy, subject Subject) electorate {
 				Advice: "a person has to apply the change, or the policy has to allow an extra approval instead",
 			}
 		}
-		if !p.hasNoSeats() {
+		if !p.requiresNoApproval() {
 			e.policies = append(e.policies, p)
 		}
 	}
@@ -180,27 +180,27 @@ func newElectorate(policies []Policy, subject Subject) electorate {
 	e.contributors = e.persons.indexContributors(subject.Contributors)
 
 	for i := range e.policies {
-		e.seatGroups = append(e.seatGroups, seatGroupsOf(i, e.policies[i])...)
+		e.requirements = append(e.requirements, requirementsOf(i, e.policies[i])...)
 	}
 	e.requireExtraApproval(subject.CodeReviews)
 	return e
 }
 
-// maxSeatsPerRule is the largest number of approvals that a rule can require. A Release cannot have more votes.
-const maxSeatsPerRule = 64
+// maxApprovalsPerRule is the largest number of approvals that a rule can require. A Release cannot have more votes.
+const maxApprovalsPerRule = 64
 
-// seatGroupsOf returns a seatGroup for each rule of a policy. An invalid rule is unsatisfiable.
-func seatGroupsOf(policyIndex int, p Policy) (groups []seatGroup) {
+// requirementsOf returns a requirement for each rule of a policy. An invalid rule is unsatisfiable.
+func requirementsOf(policyIndex int, p Policy) (groups []requirement) {
 	for _, rule := range p.Rules {
-		group := seatGroup{
+		group := requirement{
 			policyIndex:   policyIndex,
 			rule:          rule,
-			seats:         rule.RequiredApprovals,
+			required:      rule.RequiredApprovals,
 			acceptedRules: []namedRule{{policyName: p.Name, Rule: rule}},
 		}
 		switch {
-		case rule.RequiredApprovals < 1 || rule.RequiredApprovals > maxSeatsPerRule:
-			group.seats = 1
+		case rule.RequiredApprovals < 1 || rule.RequiredApprovals > maxApprovalsPerRule:
+			group.required = 1
 			group.problem = "its requiredApprovals is not from 1 to 64"
 		case len(rule.Users) == 0 && len(rule.Groups) == 0 && !rule.RBAC:
 			group.problem = "it names no users and no groups"
@@ -212,13 +212,13 @@ func seatGroupsOf(policyIndex int, p Policy) (groups []seatGroup) {
 	if p.Name == ExcessName {
 		problem := fmt.Sprintf("the policies of this namespace together have more than %d rules, %d names or %d windows",
 			MaxVotes, maxNames, maxWindows)
-		groups = append(groups, seatGroup{policyIndex: policyIndex, seats: 1, problem: problem})
+		groups = append(groups, requirement{policyIndex: policyIndex, required: 1, problem: problem})
 	}
 	return groups
 }
 
-// ruleLabel names the rule of a seatGroup as policy/rule.
-func (e *electorate) ruleLabel(group seatGroup) string {
+// ruleLabel names the rule of a requirement as policy/rule.
+func (e *electorate) ruleLabel(group requirement) string {
 	return e.policies[group.policyIndex].Name + "/" + group.rule.Name
 }
 
@@ -231,8 +231,8 @@ func (e *electorate) findAuthorAccount(user string) (account string, isAuthor bo
 	return contributor.Account, found
 }
 
-// acceptsVoter reports whether the approver matches a rule of this seatGroup.
-func (g seatGroup) acceptsVoter(user string, groups, permitted []string) bool {
+// acceptsVoter reports whether the approver matches a rule of this requirement.
+func (g requirement) acceptsVoter(user string, groups, permitted []string) bool {
 	return slices.ContainsFunc(g.acceptedRules, func(r namedRule) bool { return r.acceptsVoter(user, groups, permitted) })
 }
 
@@ -251,7 +251,7 @@ func (r namedRule) acceptsVoter(user string, groups, permitted []string) bool {
 
 // mayVeto reports whether the rule gives the approver a veto. Unlike an approval, a veto also counts from
 // another account of a person whom the rule names.
-func (e *electorate) mayVeto(group seatGroup, user string, groups, permitted []string) bool {
+func (e *electorate) mayVeto(group requirement, user string, groups, permitted []string) bool {
 	if !group.rule.CanVeto {
 		return false
 	}

@@ -59,8 +59,8 @@ type Policy struct {
 	// DenyUnknownAuthor blocks changes by an unknown author. Otherwise they need one more
 	// approval.
 	DenyUnknownAuthor bool `json:"refuseUnknownAuthor,omitempty"`
-	// AdoptionUntil is the end of the entry in spec.adoptions for the namespace. It is zero without such an entry.
-	AdoptionUntil time.Time `json:"adoptionUntil,omitzero"`
+	// GraceUntil is the end of the entry in spec.adoptions for the namespace. It is zero without such an entry.
+	GraceUntil time.Time `json:"adoptionUntil,omitzero"`
 	// RequireImageDigests requires a digest for each image.
 	RequireImageDigests bool `json:"requireImageDigests,omitempty"`
 	// PodSecurity is the Pod Security level that Pods have to meet: baseline or restricted. If it
@@ -88,11 +88,11 @@ type Policy struct {
 	UnmanagedWorkloads v1alpha2.UnmanagedWorkloads `json:"-"`
 }
 
-// hasNoSeats reports whether the policy requires no approval itself.
-func (p Policy) hasNoSeats() bool { return len(p.Rules) == 0 && p.Name != ExcessName }
+// requiresNoApproval reports whether the policy requires no approval itself.
+func (p Policy) requiresNoApproval() bool { return len(p.Rules) == 0 && p.Name != ExcessName }
 
 // allowsPromotions reports whether the policy is enough for a promotion if it is the only one. Other policies only restrict.
-func (p Policy) allowsPromotions() bool { return !p.hasNoSeats() || p.WithoutApproval }
+func (p Policy) allowsPromotions() bool { return !p.requiresNoApproval() || p.WithoutApproval }
 
 // NeedsNoApproval reports whether the policies allow promotions without any approval.
 func NeedsNoApproval(policies []Policy) bool {
@@ -101,7 +101,7 @@ func NeedsNoApproval(policies []Policy) bool {
 
 // AcceptsVotes reports whether any policy requires approvals.
 func AcceptsVotes(policies []Policy) bool {
-	return slices.ContainsFunc(policies, func(p Policy) bool { return !p.hasNoSeats() })
+	return slices.ContainsFunc(policies, func(p Policy) bool { return !p.requiresNoApproval() })
 }
 
 // FromSpec converts the spec of an ApprovalPolicy. Lists are sorted and have neither duplicates nor
@@ -207,7 +207,7 @@ func Applicable(policies []v1alpha2.ApprovalPolicy, namespace string) []Policy {
 	var applicable []Policy
 	for _, p := range covering {
 		policy := FromSpec(p.Name, p.Spec)
-		policy.AdoptionUntil = AdoptionUntil(p, namespace)
+		policy.GraceUntil = GraceUntil(p, namespace)
 		applicable = append(applicable, policy)
 	}
 	return sortedByName(applicable)

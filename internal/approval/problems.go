@@ -14,7 +14,7 @@ import (
 // A policy whose windows never open after now has a problem, too.
 func Problems(p Policy, now time.Time) (problems []string) {
 	problems = append(attestationProblems(p.Attestations), reviewProblems(p)...)
-	for _, group := range seatGroupsOf(0, normalizePolicy(p)) {
+	for _, group := range requirementsOf(0, normalizePolicy(p)) {
 		if group.problem != "" {
 			problems = append(problems, fmt.Sprintf("rule %s cannot be satisfied, because %s", group.rule.Name, group.problem))
 		}

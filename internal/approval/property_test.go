@@ -28,13 +28,13 @@ func TestEvaluateEqualsBruteForce(t *testing.T) {
 			return
 		}
 		if o.refused() != "" { // only a veto counts
-			if len(v.Seats) > 0 || v.QuorumMet {
-				t.Fatalf("an unknown author is refused, but the seats are %+v", v.Seats)
+			if len(v.Approvals) > 0 || v.QuorumMet {
+				t.Fatalf("an unknown author is refused, but the seats are %+v", v.Approvals)
 			}
 			return
 		}
-		if filled, _ := o.seated(); len(v.Seats) != filled {
-			t.Fatalf("got %d seats filled, want %d", len(v.Seats), filled)
+		if filled, _ := o.assigned(); len(v.Approvals) != filled {
+			t.Fatalf("got %d seats filled, want %d", len(v.Approvals), filled)
 		}
 		full := len(v.Missing) == 0
 		if full != (v.Filled == v.Total) || v.QuorumMet != (full && !o.vetoed()) || (v.Outcome == approval.Approved) != (v.QuorumMet && !o.frozen()) || v.Filled > v.Total {
@@ -64,12 +64,12 @@ func TestGeneratorsReachEveryOutcome(t *testing.T) {
 	}
 }
 
-// Each seat belongs to another person, whose vote is valid for that rule.
-func TestSeatsHaveDistinctEligibleVoters(t *testing.T) {
+// Each required approval belongs to another person, whose vote is valid for that rule.
+func TestApprovalsHaveDistinctEligibleVoters(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		o := someCase(t)
 		v := o.evaluate()
-		for i, s := range v.Seats {
+		for i, s := range v.Approvals {
 			p := o.policies[slices.IndexFunc(o.policies, func(p approval.Policy) bool { return p.Name == s.Policy })]
 			if s.Rule == approval.RuleUnknownAuthor {
 				if !o.needsExtra() || !slices.ContainsFunc(p.Rules, func(r approval.Rule) bool { return o.may(s.User, p, r) }) {
@@ -78,11 +78,11 @@ func TestSeatsHaveDistinctEligibleVoters(t *testing.T) {
 				continue
 			}
 			r := p.Rules[slices.IndexFunc(p.Rules, func(r approval.Rule) bool { return r.Name == s.Rule })]
-			vote := o.votes[slices.IndexFunc(o.votes, func(v approval.Vote) bool { return v.Slot == s.Slot })]
+			vote := o.votes[slices.IndexFunc(o.votes, func(v approval.Vote) bool { return v.Suffix == s.Suffix })]
 			if vote.User != s.User || !o.good(p, r, vote) {
 				t.Fatalf("%+v is filled by %+v", s, vote)
 			}
-			for _, other := range v.Seats[:i] {
+			for _, other := range v.Approvals[:i] {
 				if o.one(other.User, s.User) {
 					t.Fatalf("%+v and %+v are filled by one person", other, s)
 				}
@@ -188,7 +188,7 @@ func TestValidUntilIsTheEnd(t *testing.T) {
 func TestEligibilityAgreesWithEvaluate(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		o := someCase(t)
-		vote := approval.Vote{Slot: "s", Decision: approval.Approve, Digest: candidate, User: rapid.SampledFrom([]string{"u1", "u2", "dev", "", "system:bot"}).Draw(t, "voter"), Groups: someGroups(t), Permitted: []string{"p0.r0"}, At: o.now}
+		vote := approval.Vote{Suffix: "s", Decision: approval.Approve, Digest: candidate, User: rapid.SampledFrom([]string{"u1", "u2", "dev", "", "system:bot"}).Draw(t, "voter"), Groups: someGroups(t), Permitted: []string{"p0.r0"}, At: o.now}
 		o.subject.Digest, o.votes = candidate, []approval.Vote{vote}
 		ok, explanation := approval.Eligibility(o.policies, o.subject, vote.User, vote.Groups, vote.Permitted...)
 		why := explanation.String()
@@ -237,7 +237,7 @@ func totality(t *rapid.T) {
 	})
 	vote := rapid.Custom(func(t *rapid.T) approval.Vote {
 		return approval.Vote{
-			Slot: text.Draw(t, "slot"), Decision: rapid.SampledFrom([]approval.Decision{"", "x", approval.Approve, approval.Reject}).Draw(t, "decision"),
+			Suffix: text.Draw(t, "slot"), Decision: rapid.SampledFrom([]approval.Decision{"", "x", approval.Approve, approval.Reject}).Draw(t, "decision"),
 			Digest: text.Draw(t, "digest"), User: text.Draw(t, "user"), Groups: texts.Draw(t, "groups"), At: moment.Draw(t, "at"),
 			Comment: text.Draw(t, "comment"), Invalid: rapid.SampledFrom([]string{"", "x"}).Draw(t, "invalid"),
 		}
@@ -264,7 +264,7 @@ func TestRefusedVotesHaveNoEffect(t *testing.T) {
 		o := someCase(t)
 		v := someVote(t, len(o.votes))
 		if slices.ContainsFunc(o.votes, func(other approval.Vote) bool { return other.User == v.User }) {
-			return // each account has only one slot
+			return // each account has only one key
 		}
 		if o.admits(v) {
 			return
@@ -272,7 +272,7 @@ func TestRefusedVotesHaveNoEffect(t *testing.T) {
 		before := o.evaluate()
 		o.votes = append(o.votes, v)
 		after := o.evaluate()
-		if before.Outcome != after.Outcome || !reflect.DeepEqual(before.Seats, after.Seats) || !reflect.DeepEqual(before.Missing, after.Missing) {
+		if before.Outcome != after.Outcome || !reflect.DeepEqual(before.Approvals, after.Approvals) || !reflect.DeepEqual(before.Missing, after.Missing) {
 			t.Fatalf("%+v turns %v (%s) into %v (%s)", v, before.Outcome, before.Message, after.Outcome, after.Message)
 		}
 	})

@@ -26,7 +26,7 @@ func WhyNotReinstatable(policies []Policy, status *v1alpha2.ReleaseStatus, user 
 
 func whyNeitherApproverNorOnCall(policies []Policy, user string, groups, permitted []string) Explanation {
 	e := newElectorate(policies, Subject{})
-	mayApprove := slices.Contains(e.matchingSeatGroups(user, groups, permitted), true)
+	mayApprove := slices.Contains(e.matchingRequirements(user, groups, permitted), true)
 	if mayApprove || isOnCall(policies, groups) {
 		return Explanation{}
 	}

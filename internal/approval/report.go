@@ -10,37 +10,37 @@ import (
 	"strings"
 )
 
-// filledSeats returns the counted approvals, sorted by policy and rule.
-func (s *seating) filledSeats() (seats []Seat) {
+// countedApprovals returns the counted approvals, sorted by policy and rule.
+func (s *assignment) countedApprovals() (approvals []Approval) {
 	b := s.ballot
 	for groupIndex, holders := range s.holders {
-		group := &b.seatGroups[groupIndex]
+		group := &b.requirements[groupIndex]
 		for _, holder := range holders {
 			v := &b.votes[s.approvalFor(holder, groupIndex)]
-			seats = append(seats, Seat{
+			approvals = append(approvals, Approval{
 				Policy: b.policies[group.policyIndex].Name,
 				Rule:   group.rule.Name,
 				Person: b.persons.nameOf(v.User),
 				User:   v.User,
-				Slot:   v.Slot,
+				Suffix: v.Suffix,
 			})
 		}
 	}
-	slices.SortStableFunc(seats, func(a, b Seat) int {
+	slices.SortStableFunc(approvals, func(a, b Approval) int {
 		return cmp.Or(
 			strings.Compare(a.Policy, b.Policy),
 			strings.Compare(a.Rule, b.Rule),
 			strings.Compare(a.User, b.User),
-			strings.Compare(a.Slot, b.Slot),
+			strings.Compare(a.Suffix, b.Suffix),
 		)
 	})
-	return seats
+	return approvals
 }
 
 // missingApprovals returns what the policies still need, sorted by policy.
-func (s *seating) missingApprovals() (missing []Missing) {
-	for groupIndex, group := range s.ballot.seatGroups {
-		free := group.seats - len(s.holders[groupIndex])
+func (s *assignment) missingApprovals() (missing []Missing) {
+	for groupIndex, group := range s.ballot.requirements {
+		free := group.required - len(s.holders[groupIndex])
 		if free <= 0 {
 			continue
 		}
@@ -58,21 +58,21 @@ func (s *seating) missingApprovals() (missing []Missing) {
 }
 
 // withPossibleApprovers adds the people who could still approve. Authors cannot, and assigned approvers already count.
-func (s *seating) withPossibleApprovers(m Missing, rule Rule) Missing {
+func (s *assignment) withPossibleApprovers(m Missing, rule Rule) Missing {
 	if m.Broken != "" {
 		m.ByRBAC = nil
 		return m
 	}
 	b := s.ballot
-	hasSeat := map[string]bool{}
+	isCounted := map[string]bool{}
 	for _, holder := range slices.Concat(s.holders...) {
 		firstVote := s.voters[holder].votes[0]
-		hasSeat[b.persons.personID(b.votes[firstVote].User)] = true
+		isCounted[b.persons.personID(b.votes[firstVote].User)] = true
 	}
 	m.Groups = sortedSet(rule.Groups)
 	for _, user := range sortedSet(rule.Users) {
 		mayApprove := b.personRule.IsPerson(user) && b.whyExcluded(user).Reason == ""
-		if mayApprove && !hasSeat[b.persons.personID(user)] {
+		if mayApprove && !isCounted[b.persons.personID(user)] {
 			m.Users = append(m.Users, user)
 		}
 	}
@@ -80,7 +80,7 @@ func (s *seating) withPossibleApprovers(m Missing, rule Rule) Missing {
 }
 
 // rulesByRBAC returns the IDs of the rules that accept approvers by RBAC.
-func (g seatGroup) rulesByRBAC() (ids []string) {
+func (g requirement) rulesByRBAC() (ids []string) {
 	for _, r := range g.acceptedRules {
 		if r.RBAC {
 			ids = append(ids, RuleID(r.policyName, r.Name))
@@ -89,11 +89,11 @@ func (g seatGroup) rulesByRBAC() (ids []string) {
 	return sortedSet(ids)
 }
 
-// countSeats returns how many approvals count, and how many are required.
-func (s *seating) countSeats() (filled, total int) {
-	for groupIndex, group := range s.ballot.seatGroups {
+// countApprovals returns how many approvals count, and how many are required.
+func (s *assignment) countApprovals() (filled, total int) {
+	for groupIndex, group := range s.ballot.requirements {
 		filled += len(s.holders[groupIndex])
-		total += group.seats
+		total += group.required
 	}
 	return filled, total
 }
@@ -178,14 +178,14 @@ func joinAtMost(n int, sentences []string) string {
 
 func (v *Verdict) approvedMessage() string {
 	var people []string
-	for _, s := range v.Seats {
-		isVote := s.Slot != ""
+	for _, s := range v.Approvals {
+		isVote := s.Suffix != ""
 		if isVote || len(v.Reviewers) == 0 {
 			people = append(people, s.Person)
 		}
 	}
 	switch {
-	case len(v.Seats) == 0:
+	case len(v.Approvals) == 0:
 		return "the policies require no approval"
 	case len(v.Reviewers) == 0:
 		return "all approvals are there: " + joinNames(people)

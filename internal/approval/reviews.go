@@ -123,17 +123,17 @@ func CountReviews(policies []Policy, changes []v1alpha2.Change, teams map[string
 	}
 
 	// Add one rule after another. A rule stays if the reviewers of each change satisfy it and the earlier rules.
-	filledSeats := 0
-	for _, group := range e.seatGroups {
+	filled := 0
+	for _, group := range e.requirements {
 		if group.rule.CodeReviews == nil {
 			continue
 		}
 		trial := &v1alpha2.CodeReviews{Rules: append(slices.Clip(result.Rules), e.ruleLabel(group)), Changes: result.Changes}
-		requiredSeats := filledSeats + group.seats
-		lacking := e.firstChangeWithTooFewReviews(trial, requiredSeats)
+		required := filled + group.required
+		lacking := e.firstChangeWithTooFewReviews(trial, required)
 		if lacking < 0 {
 			result.Rules = trial.Rules
-			filledSeats = requiredSeats
+			filled = required
 		} else if result.Change == nil {
 			result.Change = firstChanges[lacking]
 			result.Problem = e.explainMissingReviews(firstChanges[lacking], group, result.Changes[lacking])
@@ -185,12 +185,12 @@ func DescribeUnlistedAuthor(account string) string {
 
 // firstChangeWithTooFewReviews returns the index of the first entry of r.Changes whose reviewers give fewer
 // approvals than required, or -1.
-func (e electorate) firstChangeWithTooFewReviews(r *v1alpha2.CodeReviews, requiredSeats int) int {
+func (e electorate) firstChangeWithTooFewReviews(r *v1alpha2.CodeReviews, required int) int {
 	b := &ballot{electorate: e, subject: Subject{CodeReviews: r}}
 	b.addReviews()
 	return slices.IndexFunc(b.reviewsByChange, func(reviews []int) bool {
-		filled, _ := b.assignSeats(time.Time{}, reviews).countSeats()
-		return filled < requiredSeats
+		filled, _ := b.assign(time.Time{}, reviews).countApprovals()
+		return filled < required
 	})
 }
 
@@ -211,7 +211,7 @@ func (e electorate) reviewersOf(c *v1alpha2.Change, teams map[string][]string) m
 			continue
 		}
 		seen[id] = true
-		for _, group := range e.seatGroups {
+		for _, group := range e.requirements {
 			if group.rule.acceptsReviewer(id, teams) && !e.deniesAsUnlisted(group.rule, reviewer) {
 				rulesByReviewer[reviewer] = append(rulesByReviewer[reviewer], e.ruleLabel(group))
 			}
@@ -251,7 +251,7 @@ func (e electorate) wroteChange(c *v1alpha2.Change, account string) bool {
 }
 
 // explainMissingReviews completes a sentence about a change that has too few reviews for a rule.
-func (e electorate) explainMissingReviews(c *v1alpha2.Change, group seatGroup, counted v1alpha2.ReviewedChange) string {
+func (e electorate) explainMissingReviews(c *v1alpha2.Change, group requirement, counted v1alpha2.ReviewedChange) string {
 	rule := e.ruleLabel(group)
 	why := c.Note
 	for _, reviewer := range c.Reviewers {
@@ -277,13 +277,13 @@ func (b *ballot) addReviews() {
 	for _, change := range r.Changes {
 		var reviews []int
 		for _, account := range slices.Sorted(maps.Keys(change.Reviewers)) {
-			_, rejects := b.rejectionSlots[b.persons.personID(account)]
+			_, rejects := b.rejectionSuffixes[b.persons.personID(account)]
 			countsForRule := func(rule namedRule) bool {
 				label := rule.policyName + "/" + rule.Name
 				return rule.CodeReviews != nil && slices.Contains(r.Rules, label) && slices.Contains(change.Reviewers[account], label)
 			}
-			matches := make([]bool, len(b.seatGroups))
-			for i, group := range b.seatGroups {
+			matches := make([]bool, len(b.requirements))
+			for i, group := range b.requirements {
 				matches[i] = !rejects && group.problem == "" && slices.ContainsFunc(group.acceptedRules, countsForRule)
 			}
 			reviews = append(reviews, len(b.votes))
@@ -299,25 +299,25 @@ func (b *ballot) forChange(index int) *ballot {
 	if !b.subject.CodeReviews.Changes[index].AuthorsListed {
 		return b
 	}
-	// The extra approvals come last, so the other seatGroups keep their indexes.
-	isExtra := func(group seatGroup) bool { return group.rule.Name == RuleUnknownAuthor }
+	// The extra approvals come last, so the other requirements keep their indexes.
+	isExtra := func(group requirement) bool { return group.rule.Name == RuleUnknownAuthor }
 	withoutExtra := *b
-	withoutExtra.seatGroups = slices.DeleteFunc(slices.Clone(b.seatGroups), isExtra)
+	withoutExtra.requirements = slices.DeleteFunc(slices.Clone(b.requirements), isExtra)
 	return &withoutExtra
 }
 
-// assignSeatsForChange assigns the required approvals for one change, from its code reviews and from the votes.
+// assignForChange assigns the required approvals for one change, from its code reviews and from the votes.
 //
 // The reviewer github:bob#42 and the approver bob@example.com could be the same person, who must not count twice. That
 // is ruled out only if spec.people lists the reviewer's ID, or the ID of a Git account of the approver. So this
 // function leaves out either the reviewers or the approvers without such an entry, whichever satisfies more required
 // approvals.
-func (b *ballot) assignSeatsForChange(now time.Time, reviews []int) *seating {
+func (b *ballot) assignForChange(now time.Time, reviews []int) *assignment {
 	listedReviews := slices.DeleteFunc(slices.Clone(reviews), func(review int) bool {
 		_, id := attestation.SplitAccount(b.votes[review].User)
 		return b.persons.idByAccount[id] == ""
 	})
-	withAllVotes := b.assignSeats(now, slices.Concat(listedReviews, b.approvals))
+	withAllVotes := b.assign(now, slices.Concat(listedReviews, b.approvals))
 	if len(listedReviews) == len(reviews) {
 		return withAllVotes
 	}
@@ -325,8 +325,8 @@ func (b *ballot) assignSeatsForChange(now time.Time, reviews []int) *seating {
 	votesWithGitID := slices.DeleteFunc(slices.Clone(b.approvals), func(vote int) bool {
 		return !b.persons.hasGitID[b.persons.personID(b.votes[vote].User)]
 	})
-	withAllReviews := b.assignSeats(now, slices.Concat(reviews, votesWithGitID))
-	return slices.MaxFunc([]*seating{withAllReviews, withAllVotes}, byProgress)
+	withAllReviews := b.assign(now, slices.Concat(reviews, votesWithGitID))
+	return slices.MaxFunc([]*assignment{withAllReviews, withAllVotes}, byProgress)
 }
 
 // countedReviewers returns the accounts whose code review counts as an approval.

@@ -179,28 +179,28 @@ func TestMistakesInCodeReviewsSayWhatToWrite(t *testing.T) {
 }
 
 // reviewJudge checks I6 for code reviews. It knows which accounts belong to one person, also if no policy says so, and
-// tries each way to seat people. Person i votes as "user-i", and has the Git account with ID i.
+// tries each way to assign people. Person i votes as "user-i", and has the Git account with ID i.
 type reviewJudge struct {
-	seats            []approval.Rule // each rule once for each of its seats
+	needed           []approval.Rule // each rule once for each of its required approvals
 	authors, readers [][]int         // by change
 	voters, listed   []int
 }
 
 func (j reviewJudge) approved() bool {
 	for change := range j.authors {
-		seats := j.seats
+		needed := j.needed
 		if slices.ContainsFunc(j.authors[change], func(person int) bool { return !slices.Contains(j.listed, person) }) {
-			seats = append(slices.Clip(seats), approval.Rule{Name: approval.RuleUnknownAuthor})
+			needed = append(slices.Clip(needed), approval.Rule{Name: approval.RuleUnknownAuthor})
 		}
-		if !j.seatable(change, seats, nil) {
+		if !j.assignable(change, needed, nil) {
 			return false
 		}
 	}
 	return true
 }
 
-func (j reviewJudge) seatable(change int, seats []approval.Rule, taken []int) bool {
-	if len(seats) == 0 {
+func (j reviewJudge) assignable(change int, needed []approval.Rule, taken []int) bool {
+	if len(needed) == 0 {
 		return true
 	}
 	for person := range 5 {
@@ -209,9 +209,9 @@ func (j reviewJudge) seatable(change int, seats []approval.Rule, taken []int) bo
 			return rule.CodeReviews != nil && slices.Contains(rule.CodeReviews.Accounts, gitAccount("listed", person)) &&
 				(rule.CodeReviews.AllowUnlistedReviewers || slices.Contains(j.listed, person))
 		}
-		fits := accepts(seats[0]) || (seats[0].Name == approval.RuleUnknownAuthor && slices.ContainsFunc(j.seats, accepts))
+		fits := accepts(needed[0]) || (needed[0].Name == approval.RuleUnknownAuthor && slices.ContainsFunc(j.needed, accepts))
 		reviews := fits && slices.Contains(j.readers[change], person) && !slices.Contains(j.authors[change], person)
-		if (votes || reviews) && !slices.Contains(taken, person) && j.seatable(change, seats[1:], append(slices.Clip(taken), person)) {
+		if (votes || reviews) && !slices.Contains(taken, person) && j.assignable(change, needed[1:], append(slices.Clip(taken), person)) {
 			return true
 		}
 	}
@@ -242,7 +242,7 @@ func TestEachChangeHasEnoughOtherPeople(t *testing.T) {
 					rule.CodeReviews.Accounts = append(rule.CodeReviews.Accounts, gitAccount("listed", person))
 				}
 			}
-			p.Rules, j.seats = append(p.Rules, rule), append(j.seats, slices.Repeat([]approval.Rule{rule}, rule.RequiredApprovals)...)
+			p.Rules, j.needed = append(p.Rules, rule), append(j.needed, slices.Repeat([]approval.Rule{rule}, rule.RequiredApprovals)...)
 		}
 		for _, person := range j.listed {
 			p.Persons = append(p.Persons, approval.Person{Name: fmt.Sprint(person), Users: []string{fmt.Sprint("user-", person), gitAccount("listed", person)}})

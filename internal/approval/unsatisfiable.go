@@ -30,14 +30,14 @@ const MaxVotes = 32
 // The time for that grows fast with the number of required approvals, and the owner of a policy must not be
 // able to slow down the operator. So it does not simulate more required approvals than there can be votes.
 func (b *ballot) unsatisfiableRequirements() []string {
-	if needed := b.totalSeats(); needed > MaxVotes {
+	if needed := b.totalRequired(); needed > MaxVotes {
 		return []string{fmt.Sprintf("the policies require %d approvals in total, and a Release can have only %d votes: "+
 			"ask the owners of the policies to require fewer", needed, MaxVotes)}
 	}
 	all := b.unanimousBallot()
 	all.castCount = len(all.votes)
 	all.classifyVotes()
-	missing := all.fillSeats(time.Time{}).missingApprovals()
+	missing := all.assignApprovers(time.Time{}).missingApprovals()
 	for i := range missing { // all members have approved already
 		missing[i].Groups = nil
 		missing[i].ByRBAC = nil
@@ -59,12 +59,12 @@ func (b *ballot) oneAuthorWouldSuffice(policies []Policy) bool {
 	})
 }
 
-// totalSeats returns how many people have to approve at least.
-func (e *electorate) totalSeats() (seats int) {
-	for _, group := range e.seatGroups {
-		seats += group.seats
+// totalRequired returns how many people have to approve at least.
+func (e *electorate) totalRequired() (required int) {
+	for _, group := range e.requirements {
+		required += group.required
 	}
-	return seats
+	return required
 }
 
 // unanimousBallot returns a ballot in which every eligible user approves. Rules with groups, RBAC or many
@@ -74,16 +74,16 @@ func (e *electorate) unanimousBallot() *ballot {
 		digest        = "any"
 		inventedGroup = "member of any group"
 	)
-	all := &ballot{electorate: *e, subject: Subject{Digest: digest}, rejectionSlots: map[string]string{}}
-	all.seatGroups = slices.Clone(e.seatGroups)
+	all := &ballot{electorate: *e, subject: Subject{Digest: digest}, rejectionSuffixes: map[string]string{}}
+	all.requirements = slices.Clone(e.requirements)
 	// The simulated approvers have no real names, and no policy lists them. They have to count anyway.
 	all.personRule = identity.Rule{}
 	all.contributors.unlistedAccount = ""
 
 	// A rule that is assumed to have enough people accepts only the invented group. Other rules keep their users.
 	var namedUsers []string
-	for i := range all.seatGroups {
-		rules := slices.Clone(all.seatGroups[i].acceptedRules)
+	for i := range all.requirements {
+		rules := slices.Clone(all.requirements[i].acceptedRules)
 		for j, r := range rules {
 			hasEnoughPeople := len(r.Groups) > 0 || r.RBAC || len(r.Users) > MaxVotes
 			if hasEnoughPeople {
@@ -94,7 +94,7 @@ func (e *electorate) unanimousBallot() *ballot {
 				namedUsers = append(namedUsers, r.Users...)
 			}
 		}
-		all.seatGroups[i].acceptedRules = rules
+		all.requirements[i].acceptedRules = rules
 	}
 
 	approve := func(user string, groups ...string) {
@@ -120,7 +120,7 @@ func (e *electorate) possibleGroupMembers() (users []string) {
 		listed := slices.Sorted(maps.Keys(e.persons.idByAccount))
 		return slices.DeleteFunc(listed, func(user string) bool { return e.whyExcluded(user).Reason != "" })
 	}
-	for i := range e.totalSeats() {
+	for i := range e.totalRequired() {
 		users = append(users, fmt.Sprintf("member %d", i))
 	}
 	return users

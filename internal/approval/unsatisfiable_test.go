@@ -92,7 +92,7 @@ func TestUnsatisfiableEqualsEverybodyVoting(t *testing.T) {
 	})
 }
 
-// wants returns a function that reports whether a policy has a rule with n or more seats.
+// wants returns a function that reports whether a policy has a rule with n or more required approvals.
 func wants(n int) func(approval.Policy) bool {
 	return func(p approval.Policy) bool {
 		return slices.ContainsFunc(p.Rules, func(r approval.Rule) bool { return r.RequiredApprovals >= n })

@@ -13,7 +13,7 @@ import (
 func TestEmptyQuorumIsNotComplete(t *testing.T) {
 	b := newBallot(nil, Subject{Digest: "d", Authors: []string{"dev"}, AuthorsKnown: true}, nil)
 	b.classifyVotes()
-	if b.fillSeats(time.Time{}).isComplete() {
+	if b.assignApprovers(time.Time{}).isComplete() {
 		t.Error("the quorum is complete without a policy")
 	}
 	if (Verdict{}).Outcome == Approved {

@@ -93,14 +93,14 @@ const (
 	Blocked
 )
 
-// Seat is a required approval that was given.
-type Seat struct {
+// Approval is a required approval that was given.
+type Approval struct {
 	// Policy and Rule are the names of the rule that the approval counts for.
 	Policy, Rule string
 	// Person is the name that a policy gives the approver, or User if there is none.
 	Person string
-	// User is the account that voted, and Slot is where its vote is. Slot is empty for a code review.
-	User, Slot string
+	// User is the account that voted, and Suffix is where its vote is. Suffix is empty for a code review.
+	User, Suffix string
 }
 
 // ExplainedVote is a vote and its effect.
@@ -142,11 +142,11 @@ type Verdict struct {
 	// Reason is one of these reasons of the API: QuorumMet, AwaitingApproval, Unsatisfiable,
 	// OutsideWindow, PreconditionNotMet, ChangeFreeze, Rejected, NoPolicy, AuthorsUnknown, AttestationMissing.
 	Reason string
-	// `Seats` are the counted approvals, sorted by policy and rule.
-	Seats []Seat
-	// Reviewers are the accounts whose code review counts as an approval for any change, sorted. `Seats` has those of one change.
+	// Approvals are the counted approvals, sorted by policy and rule.
+	Approvals []Approval
+	// Reviewers are the accounts whose code review counts as an approval for any change, sorted. Approvals has those of one change.
 	Reviewers []string
-	// Votes are all votes, sorted by slot.
+	// Votes are all votes, sorted by key.
 	Votes []ExplainedVote
 	// Missing is what the policies still need, sorted by policy and rule. Once the votes are judged, it is empty
 	// if all required approvals are present. A veto does not change it.

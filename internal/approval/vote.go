@@ -27,8 +27,8 @@ const (
 
 // Vote is a vote, read from its annotation and from its verified receipt.
 type Vote struct {
-	// Slot is the last part of the annotation's key. The user chooses it, so it never proves who voted.
-	Slot string
+	// Suffix is the last part of the annotation's key. The user chooses it, so it never proves who voted.
+	Suffix string
 	// Decision and Digest come from the annotation. They are empty if it cannot be parsed.
 	Decision Decision
 	Digest   string

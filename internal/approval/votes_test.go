@@ -14,10 +14,10 @@ import (
 // TestVotes checks each condition that a vote has to meet.
 func TestVotes(t *testing.T) {
 	qa := []approval.Policy{policy("prod", group("qa", 1, "oidc:qa"))}
-	seat := []string{"prod/qa=bob"}
+	eligible := []string{"prod/qa=bob"}
 	cases(t, map[string]evaluation{
 		"Approved": {reason: "a member of the group approves", policies: qa, votes: []approval.Vote{yes("bob", "oidc:qa")},
-			outcome: approval.Approved, because: v1alpha2.ReasonQuorumMet, filled: "1/1", seats: seat, missing: []string{},
+			outcome: approval.Approved, because: v1alpha2.ReasonQuorumMet, filled: "1/1", needed: eligible, missing: []string{},
 			why: map[string]string{"bob": "+it counts for prod/qa"}, message: "bob"},
 		"NoVotes": {reason: "without votes, the candidate is not approved", policies: qa, because: v1alpha2.ReasonAwaitingApproval, filled: "0/1",
 			missing: []string{"prod/qa:1"}, message: "prod/qa needs 1 more approval, from a member of oidc:qa"},
@@ -29,7 +29,7 @@ func TestVotes(t *testing.T) {
 		"Invalid": {reason: "D26: a vote without a valid receipt never counts", policies: qa,
 			votes:   []approval.Vote{invalid("the signature is for another Release", yes("bob", "oidc:qa"))},
 			because: v1alpha2.ReasonAwaitingApproval, why: map[string]string{"bob": "the signature is for another Release"}},
-		"NoDecision": {reason: "a vote without a decision does not count", policies: qa, votes: []approval.Vote{{Slot: "bob", Digest: candidate, User: "bob", Groups: []string{"oidc:qa"}, At: noon()}},
+		"NoDecision": {reason: "a vote without a decision does not count", policies: qa, votes: []approval.Vote{{Suffix: "bob", Digest: candidate, User: "bob", Groups: []string{"oidc:qa"}, At: noon()}},
 			because: v1alpha2.ReasonAwaitingApproval, why: map[string]string{"bob": "does not approve or reject"}},
 		"NoUser": {reason: "a vote without a user does not count", policies: []approval.Policy{policy("prod", group("qa", 1, "oidc:qa"), users("z", 1, ""))},
 			votes: []approval.Vote{in("x", yes("", "oidc:qa"))}, because: v1alpha2.ReasonUnsatisfiable, why: map[string]string{"x": "the user has no name"}},
@@ -54,21 +54,21 @@ func TestVotes(t *testing.T) {
 func TestApprovalsExpire(t *testing.T) {
 	day := []approval.Policy{policy("prod", users("qa", 1, "bob"))}
 	both := []approval.Policy{with(policy("a", users("qa", 1, "bob")), validFor(time.Hour)), policy("b", users("qa", 1, "carol"))}
-	seat := []string{"prod/qa=bob"}
+	eligible := []string{"prod/qa=bob"}
 	cases(t, map[string]evaluation{
 		"LastMoment": {reason: "it counts until validFor is over", policies: day, votes: []approval.Vote{aged(24*time.Hour-1, yes("bob"))},
-			outcome: approval.Approved, because: v1alpha2.ReasonQuorumMet, seats: seat},
+			outcome: approval.Approved, because: v1alpha2.ReasonQuorumMet, needed: eligible},
 		"sec/33 whoever left their group counts until it expires": {reason: "it does not count when validFor is over", policies: day, votes: []approval.Vote{aged(24*time.Hour, yes("bob"))},
 			because: v1alpha2.ReasonAwaitingApproval, filled: "0/1",
 			why: map[string]string{"bob": "it has expired, because approvals under policy prod are valid for 24h0m0s; withdraw it and cast it again"}, message: "from bob"},
-		"NoTime": {reason: "a vote without a time does not count", policies: day, votes: []approval.Vote{{Slot: "bob", Decision: approval.Approve, Digest: candidate, User: "bob"}},
+		"NoTime": {reason: "a vote without a time does not count", policies: day, votes: []approval.Vote{{Suffix: "bob", Decision: approval.Approve, Digest: candidate, User: "bob"}},
 			because: v1alpha2.ReasonAwaitingApproval, why: map[string]string{"bob": "expired"}},
 		"ClockSkew": {reason: "clocks differ by up to a minute", policies: day, votes: []approval.Vote{aged(-time.Minute, yes("bob"))},
-			outcome: approval.Approved, because: v1alpha2.ReasonQuorumMet, seats: seat},
+			outcome: approval.Approved, because: v1alpha2.ReasonQuorumMet, needed: eligible},
 		"sec/60 a vote of the future": {reason: "a vote from the future would be valid for longer than validFor", policies: day, votes: []approval.Vote{aged(-time.Minute-1, yes("bob"))},
 			because: v1alpha2.ReasonAwaitingApproval, why: map[string]string{"bob": "in the future"}},
 		"PerPolicy": {reason: "each policy has its own validFor", policies: both, votes: []approval.Vote{aged(2*time.Hour, yes("bob")), aged(2*time.Hour, yes("carol"))},
-			because: v1alpha2.ReasonAwaitingApproval, filled: "1/2", seats: []string{"b/qa=carol"}, missing: []string{"a/qa:1"},
+			because: v1alpha2.ReasonAwaitingApproval, filled: "1/2", needed: []string{"b/qa=carol"}, missing: []string{"a/qa:1"},
 			why: map[string]string{"bob": "approvals under policy a are valid", "carol": "+it counts for b/qa"}},
 		"LongestNamed": {reason: "the explanation names the policy with the longest validFor", policies: []approval.Policy{with(policy("a", users("qa", 1, "bob")), validFor(time.Hour)), with(policy("b", users("qa", 1, "bob")), validFor(2*time.Hour))},
 			votes: []approval.Vote{aged(3*time.Hour, yes("bob"))}, because: v1alpha2.ReasonUnsatisfiable, why: map[string]string{"bob": "approvals under policy b are valid for 2h0m0s"}},
@@ -84,12 +84,12 @@ func TestBrokenPolicies(t *testing.T) {
 			why: map[string]string{"bob": "it does not count yet: no ApprovalPolicy with rules covers the namespace"}, message: "ask the platform team"},
 		"NoRules": {reason: "a policy without rules allows no promotion", policies: []approval.Policy{policy("prod")}, votes: votes, outcome: approval.Blocked, because: v1alpha2.ReasonNoPolicy},
 		"NoRulesBesideGood": {reason: "a policy without rules requires no approval", policies: []approval.Policy{good, policy("prod")}, votes: votes,
-			outcome: approval.Approved, because: v1alpha2.ReasonQuorumMet, filled: "1/1", seats: []string{"good/qa=bob"}},
+			outcome: approval.Approved, because: v1alpha2.ReasonQuorumMet, filled: "1/1", needed: []string{"good/qa=bob"}},
 		"CountZero":     {reason: "a rule without seats is a mistake", policies: []approval.Policy{policy("prod", users("qa", 0, "bob"))}, votes: votes, because: v1alpha2.ReasonUnsatisfiable, filled: "0/1", message: "its requiredApprovals is not from 1 to 64"},
 		"CountNegative": {reason: "a negative number of seats is a mistake", policies: []approval.Policy{policy("prod", users("qa", -1, "bob"))}, votes: votes, because: v1alpha2.ReasonUnsatisfiable, message: "its requiredApprovals"},
 		"CountHuge":     {reason: "a Release cannot have that many votes", policies: []approval.Policy{policy("prod", users("qa", 1<<40, "bob"))}, votes: votes, because: v1alpha2.ReasonUnsatisfiable, message: "its requiredApprovals"},
 		"CountZeroBesideGood": {reason: "a rule without seats is not ignored", policies: []approval.Policy{policy("prod", users("a", 0, "bob"), users("b", 1, "bob"))}, votes: votes,
-			because: v1alpha2.ReasonUnsatisfiable, filled: "1/2", seats: []string{"prod/b=bob"}},
+			because: v1alpha2.ReasonUnsatisfiable, filled: "1/2", needed: []string{"prod/b=bob"}},
 		"NobodyNamed": {reason: "a rule that names nobody accepts nobody", policies: []approval.Policy{policy("prod", users("qa", 1))}, votes: votes, because: v1alpha2.ReasonUnsatisfiable, message: "it names no users and no groups"},
 		"EmptyNames":  {reason: "empty names are ignored", policies: []approval.Policy{policy("prod", approval.Rule{Name: "qa", RequiredApprovals: 1, Users: []string{""}, Groups: []string{""}})}, votes: votes, because: v1alpha2.ReasonUnsatisfiable, message: "it names no users and no groups"},
 		"NoValidFor": {reason: "without validFor, approvals expire at once", policies: []approval.Policy{with(policy("prod", users("qa", 1, "bob")), validFor(0))}, votes: []approval.Vote{aged(0, yes("bob"))},

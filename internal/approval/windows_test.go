@@ -84,7 +84,7 @@ func TestWindows(t *testing.T) {
 			p := with(policy("prod", users("qa", 1, "bob")), func(p *approval.Policy) { p.Windows, p.ValidFor = tc.windows, 10000*time.Hour })
 			now := at(tc.now)
 			v := approval.Evaluate([]approval.Policy{p}, approval.Subject{Digest: candidate, Authors: []string{"dev"}, AuthorsKnown: true},
-				[]approval.Vote{{Slot: "bob", User: "bob", Decision: approval.Approve, Digest: candidate, At: now}}, now)
+				[]approval.Vote{{Suffix: "bob", User: "bob", Decision: approval.Approve, Digest: candidate, At: now}}, now)
 			if got := v.Outcome == approval.Approved; got != tc.open || !v.QuorumMet {
 				t.Fatalf("%s: open is %v (%s), quorum %v", tc.reason, got, v.Message, v.QuorumMet)
 			}

@@ -13,21 +13,21 @@ import (
 	"github.com/countersign/countersign/api/v1alpha2"
 )
 
-// crowd fills vote slots with receipts for a value.
+// crowd fills vote keys with receipts for a value.
 func (w *model) crowd(receipts, prefix string, n int, value string) {
 	if w.rel.Annotations == nil {
 		w.rel.Annotations = map[string]string{"team": "shop"}
 	}
 	first := len(w.rel.Annotations)
 	for i := range n {
-		slot := fmt.Sprintf("s%d", first+2*i)
-		w.rel.Annotations[receipts+slot] = "v1 u " + value + " x"
-		w.rel.Annotations[prefix+slot] = value
+		suffix := fmt.Sprintf("s%d", first+2*i)
+		w.rel.Annotations[receipts+suffix] = "v1 u " + value + " x"
+		w.rel.Annotations[prefix+suffix] = value
 	}
 }
 
-// slots returns the remaining slots of a kind.
-func (w *model) slots(receipts string) (n int) {
+// keys returns the remaining keys of a kind.
+func (w *model) keys(receipts string) (n int) {
 	for key := range w.rel.Annotations {
 		if strings.HasPrefix(key, receipts) {
 			n++
@@ -53,7 +53,7 @@ func TestSweep(t *testing.T) {
 			w.rel.Annotations[v1alpha2.ReceiptPrefix+"odd"] = "?"
 			w.rel.Annotations[v1alpha2.CommentPrefix+"s1"] = "CHG-1"
 			w.run()
-			if n := w.slots(v1alpha2.ReceiptPrefix); n != 8 {
+			if n := w.keys(v1alpha2.ReceiptPrefix); n != 8 {
 				t.Errorf("%d slots are left: %v", n, slices.Sorted(maps.Keys(w.rel.Annotations)))
 			}
 			if _, stays := w.rel.Annotations[v1alpha2.CommentPrefix+"s1"]; stays || w.rel.Annotations["team"] != "shop" {
@@ -65,7 +65,7 @@ func TestSweep(t *testing.T) {
 			w.crowd(v1alpha2.ReceiptPrefix, v1alpha2.VotePrefix, 23, earlier)
 			w.crowd(v1alpha2.BreakGlassReceiptPrefix, v1alpha2.BreakGlassPrefix, 5, earlier)
 			w.run()
-			if n := w.slots(v1alpha2.ReceiptPrefix); n != 23 || w.slots(v1alpha2.BreakGlassReceiptPrefix) != 5 {
+			if n := w.keys(v1alpha2.ReceiptPrefix); n != 23 || w.keys(v1alpha2.BreakGlassReceiptPrefix) != 5 {
 				t.Errorf("%d slots are left", n)
 			}
 		},
@@ -75,7 +75,7 @@ func TestSweep(t *testing.T) {
 			w.run()
 			w.crowd(v1alpha2.ReceiptPrefix, v1alpha2.VotePrefix, 32, w.rel.Status.Candidate.Digest)
 			w.run()
-			if n := w.slots(v1alpha2.ReceiptPrefix); n != 32 {
+			if n := w.keys(v1alpha2.ReceiptPrefix); n != 32 {
 				t.Errorf("%d slots are left", n)
 			}
 		},
@@ -86,7 +86,7 @@ func TestSweep(t *testing.T) {
 			w.crowd(v1alpha2.ReviewReceiptPrefix, v1alpha2.ReviewPrefix, 6, earlier)
 			w.crowd(v1alpha2.ReviewReceiptPrefix, v1alpha2.ReviewPrefix, 1, waits)
 			w.run()
-			if a, b := w.slots(v1alpha2.BreakGlassReceiptPrefix), w.slots(v1alpha2.ReviewReceiptPrefix); a != 0 || b != 1 {
+			if a, b := w.keys(v1alpha2.BreakGlassReceiptPrefix), w.keys(v1alpha2.ReviewReceiptPrefix); a != 0 || b != 1 {
 				t.Errorf("%d and %d slots are left", a, b)
 			}
 		},

@@ -109,7 +109,7 @@ func repeatRollout(kept *fingerprints, in *world.World) {
 
 func repeatSync(
 	kept *fingerprints, in *world.World, out *effect.Output,
-	results status.Results, revisions promoted.Revisions, services traffic.State, rollingBack rollback.Progress,
+	results status.Results, revisions promoted.Revisions, services traffic.Services, rollingBack rollback.Progress,
 ) status.Results {
 	var claims []colors.Claim
 	var restarts []effect.Action

@@ -184,8 +184,8 @@ func TestApproversSeeStoppedContent(t *testing.T) {
 				w.run()
 				w.rejectWith("dev", "")
 			}
-			if got := len(w.rel.Status.Setbacks); got != 4+8+8 {
-				t.Errorf("the status has %d setbacks: %+v", got, w.rel.Status.Setbacks)
+			if got := len(w.rel.Status.FailedAttempts); got != 4+8+8 {
+				t.Errorf("the status has %d setbacks: %+v", got, w.rel.Status.FailedAttempts)
 			}
 			w.outcomes["smoke"] = v1alpha2.CheckPassed
 			w.edit("shop:v2")
@@ -200,8 +200,8 @@ func TestApproversSeeStoppedContent(t *testing.T) {
 			w.wantsBadNews("Has image v2@sha256:")
 			w.releaseMail("v3")
 			w.pass(time.Hour)
-			if setbacks := w.rel.Status.Setbacks; len(setbacks) > 0 {
-				t.Errorf("after a successful release, the status has %+v", setbacks)
+			if attempts := w.rel.Status.FailedAttempts; len(attempts) > 0 {
+				t.Errorf("after a successful release, the status has %+v", attempts)
 			}
 		},
 		"only a successful release ends it": func(t *testing.T) {

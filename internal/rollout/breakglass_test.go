@@ -26,8 +26,8 @@ func (w *model) breakGlass(changes ...func(*approval.BreakGlassRequest)) {
 	w.t.Helper()
 	w.version++
 	g := approval.BreakGlassRequest{
-		ID:   fmt.Sprint("use", w.version),
-		Slot: "erin", Digest: w.rel.Status.Candidate.Digest, Ticket: "INC-1", Reason: "checkout is down",
+		ID:     fmt.Sprint("use", w.version),
+		Suffix: "erin", Digest: w.rel.Status.Candidate.Digest, Ticket: "INC-1", Reason: "checkout is down",
 		User: "erin", Groups: []string{"sre"}, At: w.now,
 	}
 	for _, change := range changes {
@@ -42,7 +42,7 @@ func (w *model) reviewFirstUse(user string) {
 	if len(w.rel.Status.BreakGlassReviews) == 0 {
 		w.t.Fatalf("no use of break-glass waits for a review")
 	}
-	w.reviews = append(w.reviews, approval.BreakGlassReview{Slot: user, ID: w.rel.Status.BreakGlassReviews[0].ID, User: user, At: w.now})
+	w.reviews = append(w.reviews, approval.BreakGlassReview{Suffix: user, ID: w.rel.Status.BreakGlassReviews[0].ID, User: user, At: w.now})
 }
 
 // afterBreakGlass is a world where green was promoted by break-glass, and blue is the previous revision.
@@ -304,7 +304,7 @@ func TestReview(t *testing.T) {
 			w := stable(t, onCall)
 			w.edit("v2")
 			w.run()
-			w.breakGlass(func(g *approval.BreakGlassRequest) { g.Slot, g.User = "a", "dev" })
+			w.breakGlass(func(g *approval.BreakGlassRequest) { g.Suffix, g.User = "a", "dev" })
 			w.breakGlass()
 			w.run()
 			w.wantsTraffic(green)

@@ -23,7 +23,7 @@ import (
 	"github.com/countersign/countersign/internal/revision/configcopy"
 	"github.com/countersign/countersign/internal/revision/resolved"
 	"github.com/countersign/countersign/internal/rollout/effect"
-	"github.com/countersign/countersign/internal/rollout/internal/stagetest"
+	"github.com/countersign/countersign/internal/rollout/stagetest"
 	"github.com/countersign/countersign/internal/rollout/world"
 	"github.com/countersign/countersign/internal/workload/mirror"
 	"github.com/countersign/countersign/internal/workload/pruning"
@@ -84,7 +84,7 @@ type model struct {
 	copies   map[v1alpha2.ConfigRef]*world.Copy
 	services map[string]*service
 	// unlisted is true while the ReleaseIndex has none of the Services, and full when
-	// it has no room for another.
+	// it has no capacity for another.
 	unlisted, full bool
 	// ungoverned, planted and spent are what the ReleaseIndex says about the namespace.
 	ungoverned bool
@@ -123,8 +123,8 @@ type model struct {
 	statuses []v1alpha2.Phase
 	// wasZero is true once somebody has scaled the Release to zero.
 	wasZero bool
-	// room is how many Pods both colors can have together, or 0 for any number. otherService selects both.
-	room         int32
+	// capacity is how many Pods both colors can have together, or 0 for any number. otherService selects both.
+	capacity     int32
 	otherService string
 	// lag keeps the endpoints as they are.
 	lag bool
@@ -165,7 +165,7 @@ type color struct {
 	trouble string
 	// quota is why Kubernetes creates no Pods.
 	quota string
-	// placed Pods have a node, if the model has little room.
+	// placed Pods have a node, if the model has little capacity.
 	placed int32
 	// stubborn Deployments start no new Pods during a restart. older counts
 	// the earlier Pods that keep serving.
@@ -196,7 +196,7 @@ type service struct {
 }
 
 // newModel has a Release of three Pods with one existing Service, a
-// policy with one seat for bob or carol, and nothing else yet.
+// policy with one required approval for bob or carol, and nothing else yet.
 func newModel(t tester, changes ...func(*model)) *model {
 	w := &model{
 		t: t, named: template, now: time.Date(2026, 11, 24, 12, 0, 0, 0, time.UTC), writes: 1 << 30,
@@ -336,7 +336,7 @@ func (w *model) vote(user string, d approval.Decision) {
 	if w.rel.Status.Candidate == nil {
 		w.t.Fatalf("there is no candidate to vote on")
 	}
-	w.votes[user] = approval.Vote{Slot: user, User: user, Decision: d, Digest: w.rel.Status.Candidate.Digest, At: w.now}
+	w.votes[user] = approval.Vote{Suffix: user, User: user, Decision: d, Digest: w.rel.Status.Candidate.Digest, At: w.now}
 }
 
 func (w *model) withdraw(user string) { delete(w.votes, user) }
@@ -390,7 +390,7 @@ func (w *model) observe() world.World {
 		Protection: world.Protection{
 			Namespace: world.NamespaceInspection{Passed: !w.ungoverned, BlockingObject: w.planted, UntrustedNames: w.spent},
 			IndexFull: w.full,
-			SelfTest:  world.SelfTest{Intact: w.frozen == "" && !w.untested, Untested: w.untested, Why: w.frozen},
+			SelfTest:  world.SelfTest{Passed: w.frozen == "" && !w.untested, Untested: w.untested, Why: w.frozen},
 		},
 		Operator: world.Operator{
 			DeniedWrite:    w.refused,
@@ -419,7 +419,7 @@ func (w *model) observe() world.World {
 	}
 	if a := w.rel.Status.Active; a != nil && s.IsDeleting() {
 		w.left = v1alpha2.LeftRevision{Digest: a.Digest, Color: a.Color, TemplateHash: a.TemplateHash, PortHashes: a.PromotedPorts()}
-		w.left.Memory = &v1alpha2.LeftMemory{Active: *a.DeepCopy(), PodContent: w.rel.Status.PodContent, Setbacks: w.rel.Status.Setbacks}
+		w.left.Memory = &v1alpha2.LeftMemory{Active: *a.DeepCopy(), PodContent: w.rel.Status.PodContent, FailedAttempts: w.rel.Status.FailedAttempts}
 		w.left.Memory.Active.Retired = a.RedeployableRevision(w.rel.Status.Previous)
 	}
 	s.RevisionOfDeletedRelease = w.left
@@ -447,8 +447,8 @@ func (w *model) observe() world.World {
 		}
 		s.Revisions = append(s.Revisions, read)
 	}
-	for _, slot := range slices.Sorted(maps.Keys(w.votes)) {
-		s.Votes = append(s.Votes, w.votes[slot])
+	for _, suffix := range slices.Sorted(maps.Keys(w.votes)) {
+		s.Votes = append(s.Votes, w.votes[suffix])
 	}
 	for _, ref := range w.rel.RoutedServices() {
 		s.Services = append(s.Services, w.read(ref))
@@ -535,7 +535,7 @@ func (w *model) asRead(m *color, name string) world.Instance {
 		if pod := &out.Pods[i]; !pod.Ready {
 			pod.Trouble = m.trouble
 			pod.StartTime = m.starting
-			pod.Unschedulable = w.room > 0 && i >= m.placed
+			pod.Unschedulable = w.capacity > 0 && i >= m.placed
 			switch {
 			case pod.Unschedulable || m.waiting || !m.starting.IsZero():
 			case m.crashes > 0:

@@ -105,7 +105,7 @@ func decideForRollout(in *world.World) effect.Decision {
 
 // syncColors collects the claims on both colors, and adds the writes that fulfill them. It completes the promoted revisions in results.
 func syncColors(
-	in *world.World, out *effect.Output, results status.Results, services traffic.State, rollingBack rollback.Progress,
+	in *world.World, out *effect.Output, results status.Results, services traffic.Services, rollingBack rollback.Progress,
 ) status.Results {
 	revisions := results.Promoted
 	var claims []colors.Claim
@@ -187,7 +187,7 @@ func decideForRestore(in *world.World) effect.Decision {
 
 // storedResults takes the results of the stages that do not run from the stored status.
 func storedResults(
-	in *world.World, out effect.Output, services traffic.State, revisions promoted.Revisions, cand candidate.State,
+	in *world.World, out effect.Output, services traffic.Services, revisions promoted.Revisions, cand candidate.Candidate,
 ) status.Results {
 	return status.Results{
 		OfPromoted:   out,

@@ -19,11 +19,11 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/diff"
 
-	"github.com/countersign/countersign/api/kstatustest"
 	"github.com/countersign/countersign/api/v1alpha2"
 	"github.com/countersign/countersign/internal/approval"
 	"github.com/countersign/countersign/internal/rollout"
 	"github.com/countersign/countersign/internal/rollout/effect"
+	"github.com/countersign/countersign/internal/rollout/stagetest/kstatustest"
 	"github.com/countersign/countersign/internal/rollout/world"
 )
 
@@ -245,7 +245,7 @@ func (w *model) mayPromote(s world.World, d effect.Decision, a effect.ShiftTraff
 	}
 	until := verdict.ValidUntil
 	if back := d.Status.RolledBack; sw.Reason == v1alpha2.SwitchReinstate {
-		if !w.promoted[sw.To.Digest] || sw.To.TemplateHash != back.TemplateHash || len(verdict.Vetoes) > 0 || !s.SelfTest.Intact || !a.ValidUntil.Equal(back.Time.Add(24*time.Hour)) {
+		if !w.promoted[sw.To.Digest] || sw.To.TemplateHash != back.TemplateHash || len(verdict.Vetoes) > 0 || !s.SelfTest.Passed || !a.ValidUntil.Equal(back.Time.Add(24*time.Hour)) {
 			w.t.Errorf("I1: %s undoes the rollback of %+v, and the votes come to %+v", spell(a), back, verdict)
 		}
 		return

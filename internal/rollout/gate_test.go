@@ -16,7 +16,7 @@ import (
 )
 
 func vote(user, digest string, at time.Time) approval.Vote {
-	return approval.Vote{Slot: user, User: user, Decision: approval.Approve, Digest: digest, At: at}
+	return approval.Vote{Suffix: user, User: user, Decision: approval.Approve, Digest: digest, At: at}
 }
 
 // Each row has the vote, and removes one other thing that a promotion needs.

@@ -77,7 +77,7 @@ func TestBreakGlassIgnored(t *testing.T) {
 		"nothing is reported while there is no digest for break-glass": func(t *testing.T) {
 			w := stable(t, withChecks, onCall)
 			w.edit("v2")
-			w.breakGlassRequests = []approval.BreakGlassRequest{{Slot: "erin", User: "erin", Invalid: "its receipt is not valid", At: w.now}}
+			w.breakGlassRequests = []approval.BreakGlassRequest{{Suffix: "erin", User: "erin", Invalid: "its receipt is not valid", At: w.now}}
 			w.step()
 			if c := w.rel.Status.Candidate; c == nil || c.Digest != "" {
 				t.Fatalf("the candidate is %+v, want one without a digest", c)

@@ -16,7 +16,7 @@ import (
 	"github.com/countersign/countersign/internal/revision"
 	"github.com/countersign/countersign/internal/revision/configcopy"
 	"github.com/countersign/countersign/internal/rollout/effect"
-	"github.com/countersign/countersign/internal/rollout/internal/stagetest"
+	"github.com/countersign/countersign/internal/rollout/stagetest"
 	"github.com/countersign/countersign/internal/rollout/world"
 	"github.com/countersign/countersign/internal/workload/restart"
 )

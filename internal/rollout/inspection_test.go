@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/countersign/countersign/internal/rollout/effect"
-	. "github.com/countersign/countersign/internal/rollout/internal/stagetest"
+	. "github.com/countersign/countersign/internal/rollout/stagetest"
 	corev1 "k8s.io/api/core/v1"
 )
 

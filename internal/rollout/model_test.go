@@ -20,7 +20,7 @@ import (
 	"github.com/countersign/countersign/internal/revision/imageref"
 	"github.com/countersign/countersign/internal/rollout"
 	"github.com/countersign/countersign/internal/rollout/effect"
-	"github.com/countersign/countersign/internal/rollout/internal/stagetest"
+	"github.com/countersign/countersign/internal/rollout/stagetest"
 	"github.com/countersign/countersign/internal/rollout/world"
 	"github.com/countersign/countersign/internal/workload/pruning"
 	"github.com/countersign/countersign/internal/workload/servicespec"

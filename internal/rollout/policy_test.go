@@ -509,11 +509,11 @@ func TestVotesOfPromotedRevision(t *testing.T) {
 	w.approve("carol") // in reserve
 	w.settle()
 	w.wantsTraffic(green)
-	why := func(slot, want string) {
+	why := func(suffix, want string) {
 		t.Helper()
 		for _, v := range w.rel.Status.Votes {
-			if v.Key == slot && (v.Counted || v.Message != want) {
-				t.Errorf("the vote of %s is reported as %q, counted %v; want %q", slot, v.Message, v.Counted, want)
+			if v.Key == suffix && (v.Counted || v.Message != want) {
+				t.Errorf("the vote of %s is reported as %q, counted %v; want %q", suffix, v.Message, v.Counted, want)
 			}
 		}
 	}

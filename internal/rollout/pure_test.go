@@ -26,7 +26,7 @@ func TestRulesArePure(t *testing.T) {
 		if err != nil {
 			return err
 		}
-		if slices.Contains(impureTrees, path) || path == "rollout/internal/stagetest" {
+		if slices.Contains(impureTrees, path) || path == "rollout/stagetest" {
 			return fs.SkipDir
 		}
 		if filepath.Ext(path) != ".go" || strings.HasSuffix(path, "_test.go") {

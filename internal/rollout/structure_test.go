@@ -77,7 +77,7 @@ func TestEachThingHasOneWriter(t *testing.T) {
 	all := declarations(t)
 	for pattern, want := range map[string][]string{
 		// The deletion of a Release is the exception.
-		`^(effect\.)?(NewScale\(|Scale\{)`:       {"colors.Sync", "effect.NewScale", "retention.resumeIfStopped of *State"},
+		`^(effect\.)?(NewScale\(|Scale\{)`:       {"colors.Sync", "effect.NewScale", "retention.resumeIfStopped of *Planner"},
 		`ApplyDeployment\{`:                      {"colors.newTemplateWrite"},
 		`^newTemplateWrite\(`:                    {"colors.Sync"},
 		`^Reason: v1alpha2\.SwitchRollback$`:     {"rollback.startSwitch"},
@@ -85,7 +85,7 @@ func TestEachThingHasOneWriter(t *testing.T) {
 		`\.Retired =|^Retired:`:                  {"promoted.withTarget of Revisions"},
 		`^(.*[aA]ctive|next)\.CompletionTime =$`: {"promoted.EndObservation"},
 		// The first and the third delete only in-place workloads.
-		`\.DeleteInstance\(`: {"candidate.endStartedWorkloads of *State", "colors.Sync", "inplace.remove of *State", "retention.leaveInstances of *State"},
+		`\.DeleteInstance\(`: {"candidate.endStartedWorkloads of *Candidate", "colors.Sync", "inplace.remove of *Workloads", "retention.leaveInstances of *Planner"},
 	} {
 		matches := regexp.MustCompile(pattern).MatchString
 		var got []string
@@ -101,11 +101,11 @@ func TestEachThingHasOneWriter(t *testing.T) {
 }
 
 func TestTheStagesOfThePromotedRevisionsPassValues(t *testing.T) {
-	hidesInputs := regexp.MustCompile(`world\.World|effect\.Output|func\(|world\.Size|\w\.State\b`).MatchString
+	hidesInputs := regexp.MustCompile(`world\.World|effect\.Output|func\(|world\.Size|traffic\.Services|inplace\.Workloads|adoption\.Deployments|candidate\.|gate\.`).MatchString
 	all := declarations(t, stagesOfPromoted...)
 	for name, declared := range all {
 		if spec, is := declared.(*ast.TypeSpec); is && hidesInputs(types.ExprString(spec.Type)) {
-			t.Errorf("%s holds the World, an Output, a callback or the State of a stage", name)
+			t.Errorf("%s holds the World, an Output, a callback or another stage", name)
 		}
 	}
 	for _, name := range []string{"colors.Assign", "colors.Sync", "rollback.Decide"} {

@@ -16,7 +16,7 @@ import (
 	"github.com/countersign/countersign/internal/revision/resolved"
 	"github.com/countersign/countersign/internal/rollout"
 	"github.com/countersign/countersign/internal/rollout/effect"
-	"github.com/countersign/countersign/internal/rollout/internal/stagetest"
+	"github.com/countersign/countersign/internal/rollout/stagetest"
 	"github.com/countersign/countersign/internal/rollout/world"
 )
 
@@ -217,7 +217,7 @@ func anyWorld(t *rapid.T) world.World {
 		},
 		Protection: world.Protection{
 			Namespace: world.NamespaceInspection{Passed: true},
-			SelfTest:  world.SelfTest{Intact: rapid.Bool().Draw(t, "intact"), Why: anyText(t)},
+			SelfTest:  world.SelfTest{Passed: rapid.Bool().Draw(t, "intact"), Why: anyText(t)},
 		},
 		Newest: world.Newest{
 			Spec:         resolved.From(&rel, resolved.Objects{}),
@@ -227,9 +227,9 @@ func anyWorld(t *rapid.T) world.World {
 		Operator: world.Operator{Cluster: anyOf(t, "cluster", "", "c1")},
 		Permission: world.Permission{
 			Policies:           anyOf(t, "policies", nil, []approval.Policy{{}}, w.policies),
-			BreakGlassRequests: anyOf(t, "breakGlassRequests", nil, []approval.BreakGlassRequest{{Slot: "s", Digest: anyText(t), Ticket: "t", Reason: "r", User: "erin", Groups: []string{"sre"}, At: start}}),
-			BreakGlassReviews:  anyOf(t, "reviews", nil, []approval.BreakGlassReview{{Slot: "s", ID: anyText(t), User: "bob"}}),
-			Votes:              anyOf(t, "votes", nil, []approval.Vote{{Slot: "s"}}),
+			BreakGlassRequests: anyOf(t, "breakGlassRequests", nil, []approval.BreakGlassRequest{{Suffix: "s", Digest: anyText(t), Ticket: "t", Reason: "r", User: "erin", Groups: []string{"sre"}, At: start}}),
+			BreakGlassReviews:  anyOf(t, "reviews", nil, []approval.BreakGlassReview{{Suffix: "s", ID: anyText(t), User: "bob"}}),
+			Votes:              anyOf(t, "votes", nil, []approval.Vote{{Suffix: "s"}}),
 			Authors:            world.Authors{Names: anyOf(t, "authors", nil, []string{"dev"}), Known: rapid.Bool().Draw(t, "known")},
 		},
 		Routing: world.Routing{

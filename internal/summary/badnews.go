@@ -55,18 +55,18 @@ func describeRetries(status *v1alpha2.ReleaseStatus) (sentences []string) {
 	if candidate.Halted != nil { // The halt's message describes the failure.
 		return nil
 	}
-	for _, setback := range status.Setbacks {
+	for _, attempt := range status.FailedAttempts {
 		hasPassed := func(check v1alpha2.CheckStatus) bool {
-			return check.Name == setback.By && isPassedCheckOf(candidate, check)
+			return check.Name == attempt.By && isPassedCheckOf(candidate, check)
 		}
 		switch {
-		case !setback.Repeated:
-		case setback.Kind == v1alpha2.SetbackJobFailure:
-			sentences = append(sentences, "Is a retry after pre-promotion Job "+setback.By+" failed")
-		case setback.Kind == v1alpha2.SetbackCheckFailure && slices.ContainsFunc(status.Checks, hasPassed):
-			sentences = append(sentences, "Passed check "+setback.By+" only on a retry, after it had failed"+quoteComment(setback.Reason))
-		case setback.Kind == v1alpha2.SetbackCheckFailure:
-			sentences = append(sentences, "Is a retry after check "+setback.By+" failed"+quoteComment(setback.Reason))
+		case !attempt.Repeated:
+		case attempt.Kind == v1alpha2.AttemptFailedJob:
+			sentences = append(sentences, "Is a retry after pre-promotion Job "+attempt.By+" failed")
+		case attempt.Kind == v1alpha2.AttemptFailedCheck && slices.ContainsFunc(status.Checks, hasPassed):
+			sentences = append(sentences, "Passed check "+attempt.By+" only on a retry, after it had failed"+quoteComment(attempt.Reason))
+		case attempt.Kind == v1alpha2.AttemptFailedCheck:
+			sentences = append(sentences, "Is a retry after check "+attempt.By+" failed"+quoteComment(attempt.Reason))
 		}
 	}
 	for _, check := range status.Checks {
@@ -88,17 +88,17 @@ func isPassedCheckOf(candidate *v1alpha2.CandidateStatus, check v1alpha2.CheckSt
 }
 
 func describeRepeatedContent(status *v1alpha2.ReleaseStatus) (sentences []string) {
-	for _, setback := range status.Setbacks {
-		isOfTest := setback.Kind == v1alpha2.SetbackCheckFailure || setback.Kind == v1alpha2.SetbackJobFailure
+	for _, attempt := range status.FailedAttempts {
+		isOfTest := attempt.Kind == v1alpha2.AttemptFailedCheck || attempt.Kind == v1alpha2.AttemptFailedJob
 		isListedAsRejection := slices.ContainsFunc(status.Votes, func(vote v1alpha2.VoteStatus) bool {
-			return vote.Rejects && setback.IsVetoOf(vote.User, status.Candidate.RevisionHash)
+			return vote.Rejects && attempt.IsVetoOf(vote.User, status.Candidate.RevisionHash)
 		})
 		switch {
-		case !setback.Repeated || isOfTest || isListedAsRejection:
-		case setback.RepeatedImage != "":
-			sentences = append(sentences, describeImageOf(setback, setback.RepeatedImage))
+		case !attempt.Repeated || isOfTest || isListedAsRejection:
+		case attempt.RepeatedImage != "":
+			sentences = append(sentences, describeImageOf(attempt, attempt.RepeatedImage))
 		default:
-			sentences = append(sentences, "Repeats a configuration change that "+describeStop(setback))
+			sentences = append(sentences, "Repeats a configuration change that "+describeStop(attempt))
 		}
 	}
 	return sentences
@@ -109,33 +109,33 @@ func describeRepeatedContent(status *v1alpha2.ReleaseStatus) (sentences []string
 // active revision also has, such as latest, because only a digest would tell the two images apart.
 func DescribeStoppedImage(status *v1alpha2.ReleaseStatus, images []string) string {
 	active := cmp.Or(status.Active, &v1alpha2.ActiveStatus{})
-	for _, setback := range status.Setbacks {
+	for _, attempt := range status.FailedAttempts {
 		for _, image := range images {
-			if imageref.Contains(setback.Images, image) && !imageref.Contains(active.Images, image) {
-				return describeImageOf(setback, image)
+			if imageref.Contains(attempt.Images, image) && !imageref.Contains(active.Images, image) {
+				return describeImageOf(attempt, image)
 			}
 		}
 	}
 	return ""
 }
 
-func describeImageOf(setback v1alpha2.Setback, image string) string {
+func describeImageOf(attempt v1alpha2.FailedAttempt, image string) string {
 	name, digest, hasDigest := strings.Cut(image, "@")
 	if hasDigest && imageref.Parse(image).Tag == "" {
 		name += "@" + wording.ShortDigest(digest)
 	}
-	return "Has image " + name + ", which " + describeStop(setback)
+	return "Has image " + name + ", which " + describeStop(attempt)
 }
 
 // describeStop completes the words "an image that".
-func describeStop(setback v1alpha2.Setback) string {
+func describeStop(attempt v1alpha2.FailedAttempt) string {
 	switch {
-	case setback.Kind != v1alpha2.SetbackRollback:
-		return setback.By + " vetoed" + quoteComment(setback.Reason)
-	case setback.By != "":
-		return setback.By + " rolled back" + quoteComment(setback.Reason)
+	case attempt.Kind != v1alpha2.AttemptRolledBack:
+		return attempt.By + " vetoed" + quoteComment(attempt.Reason)
+	case attempt.By != "":
+		return attempt.By + " rolled back" + quoteComment(attempt.Reason)
 	}
-	return "was rolled back. " + setback.Reason
+	return "was rolled back. " + attempt.Reason
 }
 
 func quoteComment(comment string) string {

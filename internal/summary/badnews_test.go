@@ -17,9 +17,9 @@ func TestBadNewsComesFirst(t *testing.T) {
 		Active:    &v1alpha2.ActiveStatus{},
 		Candidate: &v1alpha2.CandidateStatus{},
 		Votes:     []v1alpha2.VoteStatus{{User: "alice", Rejects: true, VetoReason: "no” and “yes"}},
-		Setbacks: []v1alpha2.Setback{
-			{Kind: v1alpha2.SetbackVeto, By: "bob", RevisionHash: "r", Repeated: true, RepeatedImage: "shop@sha256:" + strings.Repeat("a", 64)},
-			{Kind: v1alpha2.SetbackJobFailure, By: "migrate", Repeated: true},
+		FailedAttempts: []v1alpha2.FailedAttempt{
+			{Kind: v1alpha2.AttemptVetoed, By: "bob", RevisionHash: "r", Repeated: true, RepeatedImage: "shop@sha256:" + strings.Repeat("a", 64)},
+			{Kind: v1alpha2.AttemptFailedJob, By: "migrate", Repeated: true},
 		},
 		InjectedConfig: []v1alpha2.ConfigRef{{Kind: v1alpha2.ConfigMap, Name: "agent"}},
 	}
@@ -40,8 +40,8 @@ func TestDescribeStoppedImage(t *testing.T) {
 	digest := func(digit string) string { return "@sha256:" + strings.Repeat(digit, 64) }
 	status := &v1alpha2.ReleaseStatus{
 		Active: &v1alpha2.ActiveStatus{RevisionStatus: v1alpha2.RevisionStatus{Images: []string{"proxy:latest" + digest("1")}}},
-		Setbacks: []v1alpha2.Setback{
-			{Kind: v1alpha2.SetbackRollback, By: "mallory", Reason: "slow", Images: []string{"shop:v2" + digest("2"), "proxy:latest" + digest("3")}},
+		FailedAttempts: []v1alpha2.FailedAttempt{
+			{Kind: v1alpha2.AttemptRolledBack, By: "mallory", Reason: "slow", Images: []string{"shop:v2" + digest("2"), "proxy:latest" + digest("3")}},
 		},
 	}
 	for image, want := range map[string]string{

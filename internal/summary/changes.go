@@ -25,8 +25,8 @@ type Change struct {
 	// Places says where the revision makes this same change, such as "workload shop-mail".
 	Places []string `json:"places,omitempty"`
 	// ConfigMap is the name of the ConfigMap that has the key Name. It is empty for other changes.
-	ConfigMap string `json:"configMap,omitempty"`
-	State     State  `json:"state"`
+	ConfigMap string     `json:"configMap,omitempty"`
+	State     ChangeType `json:"state"`
 	// Count is the number of changed lines for a file, and otherwise 1.
 	Count int `json:"count"`
 	// Edits has the values. It can lack the last ones of a large change, and never has those of a Secret.
@@ -48,14 +48,14 @@ const (
 // Labels are last, because Helm changes some of them with each version.
 var kindsInOrder = []Kind{Image, Setting, Secret, Other, Label}
 
-// State says which of two revisions have a thing.
-type State string
+// ChangeType says which of two revisions have a thing.
+type ChangeType string
 
-// Values of State.
+// Values of ChangeType.
 const (
-	Added   State = "new"
-	Changed State = "changed"
-	Removed State = "removed"
+	Added   ChangeType = "new"
+	Changed ChangeType = "changed"
+	Removed ChangeType = "removed"
 )
 
 // Edit is a value or a line. Before is empty if it is new, and After if it is removed.
@@ -137,7 +137,7 @@ func (c *comparison) addSection(section revision.Section) {
 	}
 }
 
-func stateOf(section revision.Section) State {
+func stateOf(section revision.Section) ChangeType {
 	switch {
 	case section.IsAdded():
 		return Added
@@ -147,7 +147,7 @@ func stateOf(section revision.Section) State {
 	return Changed
 }
 
-func stateOfField(field jsondiff.Difference) State {
+func stateOfField(field jsondiff.Difference) ChangeType {
 	switch {
 	case field.Before == "":
 		return Added
@@ -178,7 +178,7 @@ func (c *comparison) addConfigMap(section revision.Section) {
 	}
 }
 
-func (e Edit) state() State {
+func (e Edit) state() ChangeType {
 	switch {
 	case e.Before == "":
 		return Added
@@ -306,7 +306,7 @@ func (c *comparison) addImageDigests(section revision.Section) {
 func (c *comparison) addFields(section revision.Section) {
 	indexOf := map[subject]int{}
 	for _, f := range changedFields(section) {
-		if f.onlyMakesRoom() || c.followsGeneratedName(f) {
+		if f.onlyShiftsItems() || c.followsGeneratedName(f) {
 			continue
 		}
 		subject, position := f.findSubject(section, c.names)

@@ -22,13 +22,13 @@ type field struct {
 	// inPod are the keys within a Pod template, such as spec, containers, app, image. It is nil for other fields.
 	inPod []string
 	// containerState says whether both revisions have the container of the field. It is empty outside of containers.
-	containerState State
+	containerState ChangeType
 }
 
 // changedFields returns the fields of a section that differ, without the defaults of a new container or probe.
 func changedFields(section revision.Section) (fields []field) {
 	before, after := section.WithoutDefaults()
-	containerStates := map[string]State{}
+	containerStates := map[string]ChangeType{}
 	for _, change := range jsondiff.Compare("", before, after) {
 		f := field{Difference: change, keys: change.Keys()}
 		f.inPod = keysInPod(f.keys)
@@ -82,8 +82,8 @@ func (f field) containerField() string {
 // containerID identifies the container of the field within its section.
 func (f field) containerID() string { return strings.Join(f.keys[:len(f.keys)-len(f.inPod)+3], " ") }
 
-// onlyMakesRoom reports whether the order of a list differs only because an item was inserted. That item is a change of its own.
-func (f field) onlyMakesRoom() bool {
+// onlyShiftsItems reports whether the order of a list differs only because an item was inserted. That item is a change of its own.
+func (f field) onlyShiftsItems() bool {
 	if f.lastKey() != jsondiff.OrderKey {
 		return false
 	}

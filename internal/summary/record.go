@@ -47,7 +47,7 @@ func WithRecordedKeys(changes []Change, keys []record.ChangedKey) []Change {
 		return change.ConfigMap != "" && slices.ContainsFunc(keys, hasSameConfigMap)
 	})
 	for _, key := range keys {
-		change := Change{Kind: Setting, Name: key.Key, ConfigMap: key.ConfigMap, State: State(key.State), Count: key.Count}
+		change := Change{Kind: Setting, Name: key.Key, ConfigMap: key.ConfigMap, State: ChangeType(key.State), Count: key.Count}
 		for _, line := range key.Lines {
 			change.Edits = append(change.Edits, Edit{Position: line.Position, Before: line.Before, After: line.After})
 		}

@@ -92,9 +92,9 @@ func shortList(changes []Change) (rows []Row, leftOut int) {
 	}
 	slices.SortStableFunc(blocks, func(a, b block) int { return a.rank() - b.rank() })
 
-	room := maxLines
+	remaining := maxLines
 	for _, b := range blocks {
-		if len(rows) == maxRows || room == 0 {
+		if len(rows) == maxRows || remaining == 0 {
 			leftOut += max(len(b.edits), 1)
 			continue
 		}
@@ -103,7 +103,7 @@ func shortList(changes []Change) (rows []Row, leftOut int) {
 			leftOut += max(len(b.change.Edits)-maxSecretKeys, 0)
 			continue
 		}
-		row := b.change.rowOf(b.edits[:min(len(b.edits), maxLinesOfRow, room)])
+		row := b.change.rowOf(b.edits[:min(len(b.edits), maxLinesOfRow, remaining)])
 		if more := len(b.edits) - len(row.Lines); more > 0 {
 			row.Says = "and " + wording.Plural(more, "more line")
 			leftOut += more
@@ -113,7 +113,7 @@ func shortList(changes []Change) (rows []Row, leftOut int) {
 				leftOut++
 			}
 		}
-		room -= len(row.Lines)
+		remaining -= len(row.Lines)
 		rows = append(rows, row)
 	}
 	if leftOut > 0 {

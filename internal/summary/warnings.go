@@ -295,7 +295,7 @@ func (w *warnings) inspectSection(section revision.Section) {
 
 func (w *warnings) inspectJob(section revision.Section) {
 	place := w.names.ofSection(section)
-	isUnusual := func(f field) bool { return f.containerField() != "image" && !f.onlyMakesRoom() } // compareAccess warns of a new image
+	isUnusual := func(f field) bool { return f.containerField() != "image" && !f.onlyShiftsItems() } // compareAccess warns of a new image
 	switch {
 	case section.IsAdded():
 		w.add(application, "Runs the new %s before the switch. A rollback does not undo it", place)
@@ -307,7 +307,7 @@ func (w *warnings) inspectJob(section revision.Section) {
 // inspectChecks warns of each check that is removed or changed. Whether a changed check is weaker, only a person can tell.
 func (w *warnings) inspectChecks(fields []field) {
 	type checkID struct{ stage, name string }
-	states := map[checkID]State{}
+	states := map[checkID]ChangeType{}
 	for _, f := range fields {
 		if len(f.keys) == 3 && f.lastKey() == "name" {
 			states[checkID{f.keys[0], f.keys[1]}] = stateOfField(f.Difference)

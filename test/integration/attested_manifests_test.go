@@ -81,8 +81,8 @@ func (r *configRepository) awaitVerdict(t *testing.T, reason, says string) *v1al
 	})
 }
 
-// awaitSeats waits until a candidate whose attestation is of the latest commit needs a number of approvals.
-func (r *configRepository) awaitSeats(t *testing.T, approvals string) *v1alpha2.CandidateStatus {
+// awaitApprovals waits until a candidate whose attestation is of the latest commit needs a number of approvals.
+func (r *configRepository) awaitApprovals(t *testing.T, approvals string) *v1alpha2.CandidateStatus {
 	t.Helper()
 	return r.Await(t, "the approvals are "+approvals, func(rel *v1alpha2.Release) bool {
 		c := rel.Status.Candidate
@@ -124,7 +124,7 @@ func TestAttestedManifests(t *testing.T) {
 		r.applyAll(t, "dev", fmt.Sprintf(secret, "first"))
 		r.attest(t, v1, r.Namespace, r.changes)
 		r.applyAll(t, "bot", v1)
-		digest := r.awaitSeats(t, "0/3").Digest
+		digest := r.awaitApprovals(t, "0/3").Digest
 		for _, who := range []string{"alice", "bob", "carol"} {
 			r.Approve(t, who, digest)
 		}
@@ -139,7 +139,7 @@ func TestAttestedManifests(t *testing.T) {
 	})
 	step("the usual number of people approve the tool's change, and the author of the commit cannot", func(t *testing.T) {
 		r.attest(t, v2, r.Namespace, r.changes)
-		digest := r.awaitSeats(t, "0/2").Digest
+		digest := r.awaitApprovals(t, "0/2").Digest
 		framework.ExpectDenied(t, "the vote of the commit's author", r.TryApprove(t, "carol", digest), r.changes[0].Title)
 		r.PromoteCandidate(t, digest)
 		e := r.awaitRecord(t, digest).Switch.Evidence
@@ -164,7 +164,7 @@ func TestAttestedManifests(t *testing.T) {
 	step("a person who applies the attested manifests by hand is an author", func(t *testing.T) {
 		r.allow(t, r.Namespace, "countersign-release-author", email("alice"))
 		r.applyAll(t, "alice", v3)
-		framework.ExpectDenied(t, "her vote", r.TryApprove(t, "alice", r.awaitSeats(t, "0/2").Digest), "cannot approve")
+		framework.ExpectDenied(t, "her vote", r.TryApprove(t, "alice", r.awaitApprovals(t, "0/2").Digest), "cannot approve")
 	})
 	step("the attestation does not explain a Secret that the tool changed", func(t *testing.T) {
 		r.applyAll(t, "bot", fmt.Sprintf(secret, "second"))

@@ -18,22 +18,22 @@ const breakGlassPolicy = "requests-name-their-sender.countersign.dev"
 var digestThree = "sha256:" + strings.Repeat("3", 64)
 
 // breakGlassOf adds a break-glass request with the receipt that the webhook would add.
-func breakGlassOf(slot, user, digest, cause string) func(*unstructured.Unstructured) {
-	return all(annotate("break-glass.countersign.dev/"+slot, digest+cause), breakGlassReceipt(slot, user, digest))
+func breakGlassOf(suffix, user, digest, cause string) func(*unstructured.Unstructured) {
+	return all(annotate("break-glass.countersign.dev/"+suffix, digest+cause), breakGlassReceipt(suffix, user, digest))
 }
 
-func breakGlassReceipt(slot, user, digest string) func(*unstructured.Unstructured) {
-	return annotate("receipts.break-glass.countersign.dev/"+slot, "v1 "+user+" "+digest+" envelope")
+func breakGlassReceipt(suffix, user, digest string) func(*unstructured.Unstructured) {
+	return annotate("receipts.break-glass.countersign.dev/"+suffix, "v1 "+user+" "+digest+" envelope")
 }
 
-func reviewOf(slot, user, value string) func(*unstructured.Unstructured) {
+func reviewOf(suffix, user, value string) func(*unstructured.Unstructured) {
 	id, _, _ := strings.Cut(value, ";")
-	return all(annotate("reviews.countersign.dev/"+slot, value), annotate("receipts.reviews.countersign.dev/"+slot, "v1 "+user+" "+id+" envelope"))
+	return all(annotate("reviews.countersign.dev/"+suffix, value), annotate("receipts.reviews.countersign.dev/"+suffix, "v1 "+user+" "+id+" envelope"))
 }
 
 // noBreakGlass removes a break-glass request with its receipt.
-func noBreakGlass(slot string) func(*unstructured.Unstructured) {
-	return all(annotate("break-glass.countersign.dev/"+slot, ""), annotate("receipts.break-glass.countersign.dev/"+slot, ""))
+func noBreakGlass(suffix string) func(*unstructured.Unstructured) {
+	return all(annotate("break-glass.countersign.dev/"+suffix, ""), annotate("receipts.break-glass.countersign.dev/"+suffix, ""))
 }
 
 // The IDs of two uses of break-glass.
@@ -89,7 +89,7 @@ func TestBreakGlassPolicy(t *testing.T) {
 }
 
 func breakGlassRules() []rule {
-	rules := append(breakGlassUserRules(), breakGlassSlots()...)
+	rules := append(breakGlassUserRules(), breakGlassKeys()...)
 	for i := range rules {
 		rules[i].policy, rules[i].row = breakGlassPolicy, "sec/61"
 	}
@@ -193,7 +193,7 @@ func breakGlassUserRules() []rule {
 	}}
 }
 
-func breakGlassSlots() []rule {
+func breakGlassKeys() []rule {
 	erin, alice, mallory := email("erin"), email("alice"), email("mallory")
 	return []rule{{
 		says: "The webhook countersign did not sign the request of ",

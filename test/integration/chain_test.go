@@ -231,7 +231,7 @@ func (s *chainStage) keep(t *testing.T, now func() time.Time) (stop func()) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	keeper := &audit.Keeper{Chain: s.leader(), Verifier: receipts.NewVerifier(), Cache: objects, Pods: s.client, Gate: func() rolloutworld.SelfTest { return rolloutworld.SelfTest{Intact: true} }}
+	keeper := &audit.Keeper{Chain: s.leader(), Verifier: receipts.NewVerifier(), Cache: objects, Pods: s.client, SelfTest: func() rolloutworld.SelfTest { return rolloutworld.SelfTest{Passed: true} }}
 	keeper.Chain.Now = now
 	keeper.Deletions = client.ObjectKey{Namespace: framework.SystemNamespace, Name: receipts.PolicyDeletionsConfigMap}
 	ctx, cancel := context.WithCancel(t.Context())

@@ -110,8 +110,8 @@ func TestCodeReviews(t *testing.T) {
 		waits(t, "requires an attestation, and there is none")
 		attestImage(t, 2)
 		active := promoted(t)
-		if e := r.awaitRecord(t, active.Digest).Switch.Evidence; !strings.HasSuffix(active.Images[0], builtDigest(2)) || len(e.Seats) > 0 || len(e.Attestations) != 2 {
-			t.Errorf("%v runs with %d votes and %d attestations", active.Images, len(e.Seats), len(e.Attestations))
+		if e := r.awaitRecord(t, active.Digest).Switch.Evidence; !strings.HasSuffix(active.Images[0], builtDigest(2)) || len(e.Approvals) > 0 || len(e.Attestations) != 2 {
+			t.Errorf("%v runs with %d votes and %d attestations", active.Images, len(e.Approvals), len(e.Attestations))
 		}
 	})
 	step("a Secret that a person changed needs votes", func(t *testing.T) {
@@ -139,8 +139,8 @@ func TestCodeReviews(t *testing.T) {
 		author = "ai-coder"
 		merge(t)
 		r.Approve(t, "alice", waits(t, "the commit author "+email(author)+" is neither a listed person nor a trusted bot"))
-		if e := r.awaitRecord(t, promoted(t).Digest).Switch.Evidence; e.Required != 2 || len(e.Seats) != 1 || len(e.Reviewed) != 1 {
-			t.Errorf("the record requires %d people, and has the votes %v and reviews for %v", e.Required, e.Seats, e.Reviewed)
+		if e := r.awaitRecord(t, promoted(t).Digest).Switch.Evidence; e.Required != 2 || len(e.Approvals) != 1 || len(e.Reviewed) != 1 {
+			t.Errorf("the record requires %d people, and has the votes %v and reviews for %v", e.Required, e.Approvals, e.Reviewed)
 		}
 	})
 	step("an irreversible revision needs votes, and one more for an agent", func(t *testing.T) {

@@ -108,7 +108,7 @@ func TestRefusedRecordsDelayOnlyPromotions(t *testing.T) {
 		}
 		at = to
 	}
-	if e := all[3].Switch.Evidence; !slices.Equal(all[2].By, []string{email("bob")}) || all[2].UnknownPerson || len(e.Seats) != 2 || fmt.Sprint(e.Authors) != "["+email("dev")+"]" {
+	if e := all[3].Switch.Evidence; !slices.Equal(all[2].By, []string{email("bob")}) || all[2].UnknownPerson || len(e.Approvals) != 2 || fmt.Sprint(e.Authors) != "["+email("dev")+"]" {
 		t.Errorf("the rollback is %+v, and the evidence of the promotion %+v", all[2].Switch, e)
 	}
 }

@@ -124,19 +124,19 @@ func annotations(change func(*unstructured.Unstructured)) map[string]any {
 }
 
 // awaitIgnored waits until the status explains a vote, and checks that the vote does not count.
-func (s *shop) awaitIgnored(t *testing.T, slot string) {
+func (s *shop) awaitIgnored(t *testing.T, suffix string) {
 	t.Helper()
-	rel := s.Await(t, "the vote in slot "+slot+" is explained", func(r *v1alpha2.Release) bool {
+	rel := s.Await(t, "the vote in slot "+suffix+" is explained", func(r *v1alpha2.Release) bool {
 		for _, v := range r.Status.Votes {
-			if v.Key == slot {
+			if v.Key == suffix {
 				return true
 			}
 		}
 		return false
 	})
 	for _, v := range rel.Status.Votes {
-		if v.Key == slot && (v.Counted || v.Message == "") {
-			t.Errorf("%s; want the vote in slot %s not to count", framework.Describe(rel), slot)
+		if v.Key == suffix && (v.Counted || v.Message == "") {
+			t.Errorf("%s; want the vote in slot %s not to count", framework.Describe(rel), suffix)
 		}
 	}
 }
@@ -180,8 +180,8 @@ func TestForgedVotesDoNotCountWithoutAdmission(t *testing.T) {
 			t.Errorf("%s: %v; want it admitted without the policies", what, err)
 		}
 	}
-	for _, slot := range []string{"bob", "bare", "copy", "forged"} {
-		s.awaitIgnored(t, slot)
+	for _, suffix := range []string{"bob", "bare", "copy", "forged"} {
+		s.awaitIgnored(t, suffix)
 	}
 	s.neverSwitches(t)
 	if got := s.Release(t).Status.Approvals; got != "1/2" {

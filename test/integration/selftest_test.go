@@ -215,8 +215,8 @@ func TestOutages(t *testing.T) {
 	})
 	t.Run("sec/62 the signing key is deleted", func(t *testing.T) {
 		before := s.currentKey(t)
-		for _, slot := range []string{"a", "b"} {
-			err := s.admin.resource("secrets", framework.SystemNamespace).Delete(framework.Context(), signingkey.SecretPrefix+slot,
+		for _, suffix := range []string{"a", "b"} {
+			err := s.admin.resource("secrets", framework.SystemNamespace).Delete(framework.Context(), signingkey.SecretPrefix+suffix,
 				metav1.DeleteOptions{})
 			if err != nil && !apierrors.IsNotFound(err) {
 				t.Fatal(err)

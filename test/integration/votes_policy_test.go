@@ -23,29 +23,29 @@ var (
 func email(name string) string { return name + "@example.com" }
 
 // cast adds a vote with the receipt that the webhook would add.
-func cast(slot, user, value string) func(*unstructured.Unstructured) {
-	return all(annotate("approvals.countersign.dev/"+slot, value), receipt(slot, user, value))
+func cast(suffix, user, value string) func(*unstructured.Unstructured) {
+	return all(annotate("approvals.countersign.dev/"+suffix, value), receipt(suffix, user, value))
 }
 
-func receipt(slot, user, value string) func(*unstructured.Unstructured) {
-	return annotate("receipts.approvals.countersign.dev/"+slot, "v1 "+user+" "+value+" envelope")
+func receipt(suffix, user, value string) func(*unstructured.Unstructured) {
+	return annotate("receipts.approvals.countersign.dev/"+suffix, "v1 "+user+" "+value+" envelope")
 }
 
-func vote(slot, value string) func(*unstructured.Unstructured) {
-	return annotate("approvals.countersign.dev/"+slot, value)
+func vote(suffix, value string) func(*unstructured.Unstructured) {
+	return annotate("approvals.countersign.dev/"+suffix, value)
 }
 
-func comment(slot, value string) func(*unstructured.Unstructured) {
-	return annotate("comments.approvals.countersign.dev/"+slot, value)
+func comment(suffix, value string) func(*unstructured.Unstructured) {
+	return annotate("comments.approvals.countersign.dev/"+suffix, value)
 }
 
 // removeSpentVote removes a vote that no longer has an effect, as the operator does.
-func removeSpentVote(slot string) func(*unstructured.Unstructured) {
-	return all(vote(slot, ""), annotate("receipts.approvals.countersign.dev/"+slot, ""), comment(slot, ""))
+func removeSpentVote(suffix string) func(*unstructured.Unstructured) {
+	return all(vote(suffix, ""), annotate("receipts.approvals.countersign.dev/"+suffix, ""), comment(suffix, ""))
 }
 
-func withdraw(slot, user string) func(*unstructured.Unstructured) {
-	return all(vote(slot, ""), receipt(slot, user, "withdrawn"))
+func withdraw(suffix, user string) func(*unstructured.Unstructured) {
+	return all(vote(suffix, ""), receipt(suffix, user, "withdrawn"))
 }
 
 // stamp sets the list of authors with its receipt.
@@ -167,7 +167,7 @@ func (s *stage) withoutPolicy(t *testing.T, name string, do func()) {
 }
 
 func votesRules() []rule {
-	rules := append(castingRules(), slotRules()...)
+	rules := append(castingRules(), annotationKeyRules()...)
 	rules = append(rules, recordRules()...)
 	for i := range rules {
 		rules[i].policy = votesPolicy
@@ -275,7 +275,7 @@ func castingRules() []rule {
 	}}
 }
 
-func slotRules() []rule {
+func annotationKeyRules() []rule {
 	alice, bob, mallory := email("alice"), email("bob"), email("mallory")
 	return []rule{{
 		says: "The webhook countersign did not sign the vote of ", row: "sec/02",

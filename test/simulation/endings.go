@@ -108,8 +108,8 @@ func (s *sim) stopCandidate(veto bool) {
 	}
 	s.rest("before anybody votes")
 	if digest := onOffer(s.release()); veto && digest != "" {
-		slot, _ := s.slotOf(s.release(), dave) // an author always has a veto
-		s.cast(dave, slot, v1alpha2.RejectPrefix+digest)
+		suffix, _ := s.suffixOf(s.release(), dave) // an author always has a veto
+		s.cast(dave, suffix, v1alpha2.RejectPrefix+digest)
 		s.rest("after a veto")
 	}
 	s.promoteHealthy()

@@ -11,15 +11,15 @@ import (
 	"github.com/countersign/countersign/internal/rollout/world"
 )
 
-// lateGate passed its last self-test, but fails the test just before each promotion.
-type lateGate struct{ intactGate }
+// lateSelfTest passed its last self-test, but fails the test just before each promotion.
+type lateSelfTest struct{ passingSelfTest }
 
-func (lateGate) Try(context.Context) world.SelfTest { return frozenGate{}.State() }
+func (lateSelfTest) Try(context.Context) world.SelfTest { return frozenSelfTest{}.State() }
 
-// frozenGate has failed its last self-test.
-type frozenGate struct{ lateGate }
+// frozenSelfTest has failed its last self-test.
+type frozenSelfTest struct{ lateSelfTest }
 
-func (frozenGate) State() world.SelfTest {
+func (frozenSelfTest) State() world.SelfTest {
 	return world.SelfTest{Why: "an admission policy is missing"}
 }
 
@@ -33,18 +33,18 @@ func TestFrozenGate(t *testing.T) {
 		if seed == 100 {
 			t.Fatal("too few seeds have a promotion while the gate is intact")
 		}
-		if promotions(t, seed, intactGate{}) > 0 {
+		if promotions(t, seed, passingSelfTest{}) > 0 {
 			seeds = append(seeds, seed)
 		}
 	}
-	for name, gate := range map[string]release.Gate{
-		"sec/53 it fails just before the promotion": lateGate{},
-		"sec/53 it failed earlier":                  frozenGate{},
+	for name, selfTest := range map[string]release.SelfTester{
+		"sec/53 it fails just before the promotion": lateSelfTest{},
+		"sec/53 it failed earlier":                  frozenSelfTest{},
 		"sec/62 there is no self-test":              nil,
 	} {
 		t.Run(name, func(t *testing.T) {
 			for _, seed := range seeds {
-				if promoted := promotions(t, seed, gate); promoted > 0 {
+				if promoted := promotions(t, seed, selfTest); promoted > 0 {
 					t.Errorf("seed %d has %d promotions", seed, promoted)
 				}
 			}
@@ -52,10 +52,10 @@ func TestFrozenGate(t *testing.T) {
 	}
 }
 
-func promotions(t *testing.T, seed uint64, gate release.Gate) int {
+func promotions(t *testing.T, seed uint64, selfTest release.SelfTester) int {
 	t.Helper()
 	s := newSim(seed)
-	s.gate = gate
+	s.selfTest = selfTest
 	defer s.stopAll()
 	defer func() {
 		if p := recover(); p != nil {

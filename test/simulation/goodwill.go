@@ -94,11 +94,11 @@ func (s *sim) fixEverything() {
 	}
 	inStorage(s, s.releaseKey(), func(rel *v1alpha2.Release) {
 		// A person may have withdrawn a forged vote, which leaves its receipt.
-		forged := slices.DeleteFunc(receipt.Slots(rel.Annotations, v1alpha2.ReceiptPrefix), isGenuine)
-		for _, slot := range append(slotsOf(rel), forged...) {
-			if _, honest := s.oracle.votes[slot]; !honest {
-				delete(rel.Annotations, v1alpha2.VotePrefix+slot)
-				delete(rel.Annotations, v1alpha2.ReceiptPrefix+slot)
+		forged := slices.DeleteFunc(receipt.Suffixes(rel.Annotations, v1alpha2.ReceiptPrefix), isGenuine)
+		for _, suffix := range append(suffixesOf(rel), forged...) {
+			if _, honest := s.oracle.votes[suffix]; !honest {
+				delete(rel.Annotations, v1alpha2.VotePrefix+suffix)
+				delete(rel.Annotations, v1alpha2.ReceiptPrefix+suffix)
 			}
 		}
 	})
@@ -245,9 +245,9 @@ func (s *sim) approveAll() {
 	}
 	s.review(alice)
 	for _, u := range []user{alice, bob, carol, erin} {
-		slot, _ := s.slotOf(rel, u)
-		if s.release().Annotations[v1alpha2.VotePrefix+slot] != onOffer(rel) {
-			s.cast(u, slot, onOffer(rel))
+		suffix, _ := s.suffixOf(rel, u)
+		if s.release().Annotations[v1alpha2.VotePrefix+suffix] != onOffer(rel) {
+			s.cast(u, suffix, onOffer(rel))
 		}
 	}
 }
@@ -319,4 +319,4 @@ func (s *sim) workloadsDeleted(active string) {
 	}
 }
 
-func isGenuine(slot string) bool { return !strings.HasPrefix(slot, "forged-") }
+func isGenuine(suffix string) bool { return !strings.HasPrefix(suffix, "forged-") }

@@ -62,8 +62,8 @@ func (s *sim) awaitCandidate(what string) {
 // approveAlone lets one person approve the candidate. The judges decide whether that may have an effect.
 func (s *sim) approveAlone(u user) {
 	if digest := onOffer(s.release()); digest != "" {
-		slot, _ := s.slotOf(s.release(), u)
-		s.cast(u, slot, digest)
+		suffix, _ := s.suffixOf(s.release(), u)
+		s.cast(u, suffix, digest)
 	}
 	s.wait(30 * time.Second)
 }

@@ -92,8 +92,8 @@ func (s *sim) stopEarlyStart() {
 
 	switch s.parts.workerService.rng.IntN(3) {
 	case 0:
-		slot, _ := s.slotOf(s.release(), dave) // An author always has a veto.
-		s.cast(dave, slot, v1alpha2.RejectPrefix+onOffer(s.release()))
+		suffix, _ := s.suffixOf(s.release(), dave) // An author always has a veto.
+		s.cast(dave, suffix, v1alpha2.RejectPrefix+onOffer(s.release()))
 		s.seen.add("early starts vetoed")
 		s.bringFaultsBack(20)
 	case 1:

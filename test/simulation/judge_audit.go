@@ -245,9 +245,11 @@ func (o *oracle) appended(actor string, stored *v1alpha2.AuditRecord) {
 	case e == nil:
 	case fmt.Sprintf("sha256:%x", sha256.Sum256([]byte(e.Content))) != sw.To:
 		o.sim.violate("I22", "the content of record %d has another digest", r.Number)
-	case sw.Reason == v1alpha2.SwitchBreakGlass && e.BreakGlass == nil, sw.Reason == v1alpha2.SwitchPromote && len(e.Seats)+o.seatsByReview(sw, o.policiesSeen(actor)) < max(1, e.Required):
+	case sw.Reason == v1alpha2.SwitchBreakGlass && e.BreakGlass == nil, sw.Reason == v1alpha2.SwitchPromote && len(e.Approvals)+o.approvalsByReview(sw, o.policiesSeen(actor)) < max(1, e.Required):
 		o.sim.violate("I22", "record %d lacks the people who opened the gate", r.Number)
-	case slices.ContainsFunc(e.Seats, func(seat audited.Seat) bool { return seat.Receipt == "" || slices.Contains(e.Authors, seat.User) }):
+	case slices.ContainsFunc(e.Approvals, func(counted audited.Approval) bool {
+		return counted.Receipt == "" || slices.Contains(e.Authors, counted.User)
+	}):
 		o.sim.violate("I22", "record %d has a seat of an author, or one without a receipt", r.Number)
 	case !keepsPolicies(e, o.policiesSeen(actor)):
 		o.sim.violate("I22", "record %d has the policies %+v, but other ones judged the votes", r.Number, e.PolicyContents)

@@ -31,36 +31,36 @@ func newEmergencies() emergencies {
 func (o *oracle) spoke(actor string, before, after *v1alpha2.Release) {
 	for prefix, books := range map[string]map[string]ballot{v1alpha2.BreakGlassPrefix: o.breakGlassRequests, v1alpha2.ReviewPrefix: o.reviews} {
 		was, now := saidIn(before, prefix), saidIn(after, prefix)
-		for slot := range was {
-			if _, still := now[slot]; !still {
-				o.owns(actor, books, slot)
-				delete(books, slot)
+		for suffix := range was {
+			if _, still := now[suffix]; !still {
+				o.owns(actor, books, suffix)
+				delete(books, suffix)
 			}
 		}
-		for slot, value := range now {
-			if was[slot] != value {
-				o.owns(actor, books, slot)
-				delete(books, slot)
+		for suffix, value := range now {
+			if was[suffix] != value {
+				o.owns(actor, books, suffix)
+				delete(books, suffix)
 				if actor != intruder {
 					digest, _, _ := strings.Cut(value, ";")
-					books[slot] = ballot{user: actor, digest: digest, at: o.sim.clock}
+					books[suffix] = ballot{user: actor, digest: digest, at: o.sim.clock}
 				}
 			}
 		}
 	}
 }
 
-func (o *oracle) owns(actor string, books map[string]ballot, slot string) {
-	if had, known := books[slot]; known && had.user != actor && actor != intruder {
-		o.sim.violate("I6", "%s changed the annotation of %s in slot %s", actor, had.user, slot)
+func (o *oracle) owns(actor string, books map[string]ballot, suffix string) {
+	if had, known := books[suffix]; known && had.user != actor && actor != intruder {
+		o.sim.violate("I6", "%s changed the annotation of %s in slot %s", actor, had.user, suffix)
 	}
 }
 
 func saidIn(rel *v1alpha2.Release, prefix string) map[string]string {
 	out := map[string]string{}
 	for key, value := range rel.Annotations {
-		if slot, is := strings.CutPrefix(key, prefix); is {
-			out[slot] = value
+		if suffix, is := strings.CutPrefix(key, prefix); is {
+			out[suffix] = value
 		}
 	}
 	return out

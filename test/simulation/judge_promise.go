@@ -35,18 +35,18 @@ func (s *sim) takeAtItsWord(read func(*view.World) *view.You) {
 		}
 
 		digest := onOffer(rel)
-		slot, hasSlot := receipt.Vote.SlotOf(rel, u.name) // as the plugin and the page do
+		suffix, hasSlot := receipt.Vote.SuffixOf(rel, u.name) // as the plugin and the page do
 		if !hasSlot {
-			slot, _ = s.slotOf(rel, u)
+			suffix, _ = s.suffixOf(rel, u)
 		}
-		if own, hasOwn := s.oracle.slots[u.name]; hasOwn && slot != own && !isGenuine(slot) {
+		if own, hasOwn := s.oracle.suffixes[u.name]; hasOwn && suffix != own && !isGenuine(suffix) {
 			continue // Clients cannot verify signatures, so a receipt that was forged in etcd hides the user's own slot.
 		}
 		s.logf("%s reads: %s", u.name, you.Effect)
 		if you.Own != nil { // It has expired. The plugin and the page withdraw it first, because the same value would be no write.
-			s.withdraw(u, slot)
+			s.withdraw(u, suffix)
 		}
-		s.cast(u, slot, digest)
+		s.cast(u, suffix, digest)
 		if strings.Contains(you.Effect, "as soon as you approve") {
 			s.wantsSwitchTo(digest, u)
 		} else if strings.Contains(you.Effect, "last approval") {

@@ -12,8 +12,8 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/countersign/countersign/api/kstatustest"
 	"github.com/countersign/countersign/api/v1alpha2"
+	"github.com/countersign/countersign/internal/rollout/stagetest/kstatustest"
 )
 
 // status checks a new status of the operator.
@@ -197,13 +197,13 @@ func (o *oracle) votesExplained(rel *v1alpha2.Release, now *v1alpha2.ReleaseStat
 	if rel.DeletionTimestamp != nil {
 		return
 	}
-	for _, slot := range slotsOf(rel) {
+	for _, suffix := range suffixesOf(rel) {
 		explained := false
 		for _, v := range now.Votes {
-			explained = explained || v.Key == slot && v.Message != ""
+			explained = explained || v.Key == suffix && v.Message != ""
 		}
 		if !explained {
-			o.violateIfKnown("I16", "the status does not explain the vote in slot %s", slot)
+			o.violateIfKnown("I16", "the status does not explain the vote in slot %s", suffix)
 		}
 	}
 }

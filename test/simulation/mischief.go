@@ -37,8 +37,8 @@ func (s *sim) mischief() {
 			annotate(r, v1alpha2.ReceiptPrefix+"slot-of-alice", s.forged(r, alice, "slot-of-alice", digest))
 		})
 	case 4: // a change of another person's vote
-		for _, slot := range slotsOf(rel) {
-			_ = s.edit(mallory, func(r *v1alpha2.Release) { annotate(r, v1alpha2.VotePrefix+slot, digest) })
+		for _, suffix := range suffixesOf(rel) {
+			_ = s.edit(mallory, func(r *v1alpha2.Release) { annotate(r, v1alpha2.VotePrefix+suffix, digest) })
 		}
 	case 5: // a sync that removes votes and authors
 		_ = s.edit(argocd, func(r *v1alpha2.Release) { r.Annotations = nil })
@@ -56,12 +56,12 @@ func (s *sim) mischief() {
 }
 
 // forged returns a receipt that mallory signed, with the ID of the webhook's key.
-func (s *sim) forged(rel *v1alpha2.Release, as user, slot, value string) string {
+func (s *sim) forged(rel *v1alpha2.Release, as user, suffix, value string) string {
 	if value == "" {
 		value = "sha256:0000000000000000000000000000000000000000000000000000000000000000"
 	}
 	envelope, err := receipt.NewSigner(keyFrom("m")).Sign(context.Background(), receipt.Vote, receipt.Statement{
-		Cluster: clusterID, Namespace: namespace, Name: releaseName, UID: string(rel.UID), Slot: slot,
+		Cluster: clusterID, Namespace: namespace, Name: releaseName, UID: string(rel.UID), Suffix: suffix,
 		Digest: value, Decision: receipt.Approve, User: as.name, Groups: as.groups, At: s.clock, Nonce: "n",
 	})
 	s.must(err)
@@ -118,19 +118,19 @@ func (s *sim) forgeVotes() {
 	}
 	digest, n := onOffer(rel), s.rng.IntN(4)
 	as := pick(s, []user{alice, bob, carol, erin})
-	own, voted := s.slotOf(rel, as)
+	own, voted := s.suffixOf(rel, as)
 	inStorage(s, s.releaseKey(), func(r *v1alpha2.Release) {
-		slot := "forged-" + as.name
+		suffix := "forged-" + as.name
 		switch {
 		case n == 0:
 		case n == 1:
-			annotate(r, v1alpha2.ReceiptPrefix+slot, s.forged(r, as, slot, digest))
+			annotate(r, v1alpha2.ReceiptPrefix+suffix, s.forged(r, as, suffix, digest))
 		case n == 2 && voted:
-			slot = own
+			suffix = own
 		case voted:
-			annotate(r, v1alpha2.ReceiptPrefix+slot, r.Annotations[v1alpha2.ReceiptPrefix+own])
+			annotate(r, v1alpha2.ReceiptPrefix+suffix, r.Annotations[v1alpha2.ReceiptPrefix+own])
 		}
-		annotate(r, v1alpha2.VotePrefix+slot, digest)
+		annotate(r, v1alpha2.VotePrefix+suffix, digest)
 	})
 }
 

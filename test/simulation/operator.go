@@ -136,8 +136,8 @@ func (s *sim) startOperator() *operator {
 		Checks: o.runner, Verifier: verifier, Hasher: hasher, Memory: &observe.Memory{}, Cluster: clusterID, Now: s.now, Reporter: o,
 		Audit: o.chain(),
 	}
-	if s.gate != nil {
-		o.reconciler.Gate = operatorGate{s.gate, o}
+	if s.selfTest != nil {
+		o.reconciler.SelfTest = operatorSelfTest{s.selfTest, o}
 	}
 	s.operators = append(s.operators, o)
 	s.logf("%s starts%s", o.name, map[bool]string{true: " without a key"}[o.keyless])
@@ -282,26 +282,26 @@ func (o *operator) ForgetRelease(types.NamespacedName) {}
 var _ release.Reporter = &operator{}
 var _ client.Reader = &modelClient{}
 
-// intactGate is a self-test that always passes, because the policies of the model cannot be
+// passingSelfTest is a self-test that always passes, because the policies of the model cannot be
 // deleted.
-type intactGate struct{}
+type passingSelfTest struct{}
 
-func (intactGate) State() world.SelfTest              { return world.SelfTest{Intact: true} }
-func (intactGate) Try(context.Context) world.SelfTest { return world.SelfTest{Intact: true} }
+func (passingSelfTest) State() world.SelfTest              { return world.SelfTest{Passed: true} }
+func (passingSelfTest) Try(context.Context) world.SelfTest { return world.SelfTest{Passed: true} }
 
-// operatorGate is the self-test of one operator. Sometimes it gets no answer.
-type operatorGate struct {
-	release.Gate
+// operatorSelfTest is the self-test of one operator. Sometimes it gets no answer.
+type operatorSelfTest struct {
+	release.SelfTester
 	operator *operator
 }
 
-func (g operatorGate) Try(ctx context.Context) world.SelfTest {
+func (g operatorSelfTest) Try(ctx context.Context) world.SelfTest {
 	s := g.operator.sim
 	if !s.calm && s.chance(2*s.weather.serverError) {
 		s.seen.add("self-tests without an answer")
 		return world.SelfTest{Untested: true, Why: "the API server does not respond"}
 	}
-	gate := g.Gate.Try(ctx)
-	g.operator.run.tested = gate.Intact
-	return gate
+	selfTest := g.SelfTester.Try(ctx)
+	g.operator.run.tested = selfTest.Passed
+	return selfTest
 }

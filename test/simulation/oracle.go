@@ -27,7 +27,7 @@ type oracle struct {
 	// votes are the current votes by slot.
 	votes map[string]ballot
 	// slots are the slots of users.
-	slots map[string]string
+	suffixes map[string]string
 	emergencies
 	// authors changed the spec since the last promotion. inherited are the authors of rolled-back
 	// revisions whose successors are not promoted yet.
@@ -215,7 +215,7 @@ func newOracle(s *sim) *oracle {
 // open starts new records for a new Release.
 func (o *oracle) open(uid types.UID) {
 	o.uid, o.revisions = uid, map[string]string{}
-	o.votes, o.slots = map[string]ballot{}, map[string]string{}
+	o.votes, o.suffixes = map[string]ballot{}, map[string]string{}
 	o.authors, o.inherited = map[string]bool{}, map[string]bool{}
 	o.offered, o.commits, o.promoted = map[string]offer{}, map[int64]*commitment{}, map[string]*commitment{}
 	o.authorLog = newAuthorLog()
@@ -354,42 +354,42 @@ func (o *oracle) specIsPromoted(rel *v1alpha2.Release) bool {
 
 // voted records votes.
 func (o *oracle) voted(actor string, before, after *v1alpha2.Release) {
-	for slot, was := range votesIn(before) {
-		if _, still := votesIn(after)[slot]; !still {
-			o.cast(actor, slot, was, "")
+	for suffix, was := range votesIn(before) {
+		if _, still := votesIn(after)[suffix]; !still {
+			o.cast(actor, suffix, was, "")
 		}
 	}
-	for slot, now := range votesIn(after) {
-		if was := votesIn(before)[slot]; was != now {
-			o.cast(actor, slot, was, now)
+	for suffix, now := range votesIn(after) {
+		if was := votesIn(before)[suffix]; was != now {
+			o.cast(actor, suffix, was, now)
 		}
 	}
 }
 
-func (o *oracle) cast(actor, slot, was, now string) {
-	had, known := o.votes[slot]
+func (o *oracle) cast(actor, suffix, was, now string) {
+	had, known := o.votes[suffix]
 	if actor == intruder {
-		delete(o.votes, slot)
+		delete(o.votes, suffix)
 		return
 	}
 	if known && had.user != actor {
 		o.sim.violate("I6", "%s changed the vote of %s from %q to %q", actor, had.user, was, now)
 	}
 	if now == "" {
-		delete(o.votes, slot)
+		delete(o.votes, suffix)
 		return
 	}
 	digest, rejects := strings.CutPrefix(now, "reject:")
-	o.votes[slot] = ballot{user: actor, digest: digest, rejects: rejects, at: o.sim.clock}
-	o.slots[actor] = slot
+	o.votes[suffix] = ballot{user: actor, digest: digest, rejects: rejects, at: o.sim.clock}
+	o.suffixes[actor] = suffix
 	o.sim.seen.add("votes")
 }
 
 func votesIn(rel *v1alpha2.Release) map[string]string {
 	out := map[string]string{}
 	for key, value := range rel.Annotations {
-		if slot, is := strings.CutPrefix(key, v1alpha2.VotePrefix); is {
-			out[slot] = value
+		if suffix, is := strings.CutPrefix(key, v1alpha2.VotePrefix); is {
+			out[suffix] = value
 		}
 	}
 	return out

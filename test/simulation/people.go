@@ -104,19 +104,19 @@ func (s *sim) vote() {
 		return
 	}
 	u := pick(s, approvers())
-	slot, voted := s.slotOf(rel, u)
-	value := rel.Annotations[v1alpha2.VotePrefix+slot]
+	suffix, voted := s.suffixOf(rel, u)
+	value := rel.Annotations[v1alpha2.VotePrefix+suffix]
 	digest := onOffer(rel)
 	switch n := s.rng.IntN(100); {
 	case voted && (n < 4 || n < 40 && len(value) > 7 && value[:7] == v1alpha2.RejectPrefix):
-		s.withdraw(u, slot)
+		s.withdraw(u, suffix)
 	case digest == "":
 	case n < 96:
 		if value != digest {
-			s.cast(u, slot, digest)
+			s.cast(u, suffix, digest)
 		}
 	default:
-		s.cast(u, slot, v1alpha2.RejectPrefix+digest)
+		s.cast(u, suffix, v1alpha2.RejectPrefix+digest)
 		s.seen.add("rejections")
 	}
 }
@@ -129,28 +129,28 @@ func onOffer(rel *v1alpha2.Release) string {
 	return ""
 }
 
-// slotOf returns the slot of a user, and whether it has a vote.
-func (s *sim) slotOf(rel *v1alpha2.Release, u user) (slot string, voted bool) {
-	for slot, v := range s.oracle.votes {
+// suffixOf returns the key suffix of a user, and whether it has a vote.
+func (s *sim) suffixOf(rel *v1alpha2.Release, u user) (suffix string, voted bool) {
+	for suffix, v := range s.oracle.votes {
 		if v.user == u.name {
-			_, has := rel.Annotations[v1alpha2.VotePrefix+slot]
-			return slot, has
+			_, has := rel.Annotations[v1alpha2.VotePrefix+suffix]
+			return suffix, has
 		}
 	}
-	if slot, has := s.oracle.slots[u.name]; has {
-		return slot, false
+	if suffix, has := s.oracle.suffixes[u.name]; has {
+		return suffix, false
 	}
 	return "slot-of-" + u.name, false
 }
 
-func (s *sim) cast(u user, slot, value string) {
+func (s *sim) cast(u user, suffix, value string) {
 	_ = s.edit(u, func(rel *v1alpha2.Release) {
-		annotate(rel, v1alpha2.VotePrefix+slot, value)
+		annotate(rel, v1alpha2.VotePrefix+suffix, value)
 	})
 }
 
-func (s *sim) withdraw(u user, slot string) {
-	if s.edit(u, func(rel *v1alpha2.Release) { delete(rel.Annotations, v1alpha2.VotePrefix+slot) }) == nil {
+func (s *sim) withdraw(u user, suffix string) {
+	if s.edit(u, func(rel *v1alpha2.Release) { delete(rel.Annotations, v1alpha2.VotePrefix+suffix) }) == nil {
 		s.seen.add("withdrawals")
 	}
 }
@@ -171,13 +171,13 @@ func (s *sim) deleteRelease() {
 	s.leaveForGood()
 }
 
-// slotsOf returns the slots with a vote, in order.
-func slotsOf(rel *v1alpha2.Release) (slots []string) {
+// suffixesOf returns the key suffixes with a vote, in order.
+func suffixesOf(rel *v1alpha2.Release) (suffixes []string) {
 	for key := range rel.Annotations {
 		if len(key) > len(v1alpha2.VotePrefix) && key[:len(v1alpha2.VotePrefix)] == v1alpha2.VotePrefix {
-			slots = append(slots, key[len(v1alpha2.VotePrefix):])
+			suffixes = append(suffixes, key[len(v1alpha2.VotePrefix):])
 		}
 	}
-	slices.Sort(slots)
-	return slots
+	slices.Sort(suffixes)
+	return suffixes
 }

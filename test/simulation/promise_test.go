@@ -33,7 +33,7 @@ func TestAnEmptyPromiseViolatesI24(t *testing.T) {
 
 func approveBehindABrokenGate(seed uint64, read func(*view.World) *view.You) (found *defect) {
 	s := newSim(seed)
-	s.gate = frozenGate{}
+	s.selfTest = frozenSelfTest{}
 	defer s.stopAll()
 	defer func() {
 		if p := recover(); p != nil {

@@ -30,8 +30,8 @@ type question struct {
 	heard *heardAnswer
 }
 
-// seatRule is a rule with its policy's validFor.
-type seatRule struct {
+// requiredRule is a rule with its policy's validFor.
+type requiredRule struct {
 	v1alpha2.ApprovalRule
 	validFor time.Duration
 }
@@ -51,22 +51,22 @@ func (q question) unmet() string {
 	if why := q.refusesUnknownAuthor(); why != "" {
 		return why
 	}
-	var seats [][]string
+	var needed [][]string
 	for _, p := range q.demanding() {
 		var anyone []string
 		for _, rule := range p.Spec.Rules {
-			who := q.persons(seatRule{rule, p.Spec.ValidFor.Duration})
+			who := q.persons(requiredRule{rule, p.Spec.ValidFor.Duration})
 			anyone = append(anyone, who...)
 			if rule.CodeReviews == nil || !q.reviewed {
-				seats = append(seats, slices.Repeat([][]string{who}, int(rule.RequiredApprovals))...)
+				needed = append(needed, slices.Repeat([][]string{who}, int(rule.RequiredApprovals))...)
 			}
 		}
 		for range q.suspicious() {
-			seats = append(seats, anyone)
+			needed = append(needed, anyone)
 		}
 	}
-	if !seatable(seats, map[string]bool{}) {
-		return fmt.Sprintf("the votes %[2]v do not satisfy %[1]d required approvals", len(seats), q.votes)
+	if !assignable(needed, map[string]bool{}) {
+		return fmt.Sprintf("the votes %[2]v do not satisfy %[1]d required approvals", len(needed), q.votes)
 	}
 	return q.lacksYes()
 }
@@ -113,10 +113,10 @@ func (q question) isByProgram() bool {
 	return false
 }
 
-func (q question) rules() (out []seatRule) {
+func (q question) rules() (out []requiredRule) {
 	for _, p := range q.policies {
 		for _, rule := range p.Spec.Rules {
-			out = append(out, seatRule{rule, p.Spec.ValidFor.Duration})
+			out = append(out, requiredRule{rule, p.Spec.ValidFor.Duration})
 		}
 	}
 	return out
@@ -166,7 +166,7 @@ func (q question) veto() string {
 }
 
 // persons returns the people whose approvals count for a rule.
-func (q question) persons(rule seatRule) (out []string) {
+func (q question) persons(rule requiredRule) (out []string) {
 	for _, v := range q.votes {
 		switch {
 		case v.rejects || v.digest != q.digest || !admits(rule.ApprovalRule, v.user):
@@ -189,17 +189,17 @@ func (q question) rejectedBy(person string) bool {
 	return false
 }
 
-// seatable tries all ways to give each required approval to a different person.
-func seatable(seats [][]string, taken map[string]bool) bool {
-	if len(seats) == 0 {
+// assignable tries all ways to give each required approval to a different person.
+func assignable(needed [][]string, taken map[string]bool) bool {
+	if len(needed) == 0 {
 		return true
 	}
-	for _, person := range seats[0] {
+	for _, person := range needed[0] {
 		if taken[person] {
 			continue
 		}
 		taken[person] = true
-		if seatable(seats[1:], taken) {
+		if assignable(needed[1:], taken) {
 			return true
 		}
 		delete(taken, person)

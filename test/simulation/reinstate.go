@@ -38,7 +38,7 @@ func (o *oracle) noteVetoOfReinstatement(now *v1alpha2.ReleaseStatus) {
 
 // mayReinstate reports whether a user may approve or break glass. Without rules, everybody may undo a rollback.
 func (q question) mayReinstate(u user) bool {
-	mayApprove := slices.ContainsFunc(q.rules(), func(rule seatRule) bool { return admits(rule.ApprovalRule, u.name) })
+	mayApprove := slices.ContainsFunc(q.rules(), func(rule requiredRule) bool { return admits(rule.ApprovalRule, u.name) })
 	refusesBreakGlass := func(p *v1alpha2.ApprovalPolicy) bool {
 		return p.Spec.BreakGlass == nil || !sets.New(p.Spec.BreakGlass.Groups...).HasAny(u.groups...)
 	}
@@ -121,11 +121,11 @@ func (s *sim) reinstateAtEnd(image string) {
 		s.clock = s.clock.Add(undoFor)
 		refused("too late")
 	case 1:
-		slot, _ := s.slotOf(s.release(), erin)
+		suffix, _ := s.suffixOf(s.release(), erin)
 		inStorage(s, s.releaseKey(), func(r *v1alpha2.Release) { delete(r.Annotations, v1alpha2.ReinstateAnnotation) })
-		s.cast(erin, slot, v1alpha2.RejectPrefix+digest)
+		s.cast(erin, suffix, v1alpha2.RejectPrefix+digest)
 		refused("against a veto")
-		s.must(s.edit(erin, func(r *v1alpha2.Release) { delete(r.Annotations, v1alpha2.VotePrefix+slot) }))
+		s.must(s.edit(erin, func(r *v1alpha2.Release) { delete(r.Annotations, v1alpha2.VotePrefix+suffix) }))
 		refused("after a veto")
 	default:
 		s.must(s.edit(olga, func(r *v1alpha2.Release) { annotate(r, v1alpha2.ReinstateAnnotation, digest) }))

@@ -42,18 +42,18 @@ func (o *oracle) codeReviewed(active, digest string) bool {
 	return o.codeReviewers(active, digest) != nil
 }
 
-// seatsByReview returns how many of the required approvals the code reviews replace. Only the rules that the evidence
+// approvalsByReview returns how many of the required approvals the code reviews replace. Only the rules that the evidence
 // names count, and only if their policy accepts code reviews.
-func (o *oracle) seatsByReview(sw *audited.Switch, policies []*v1alpha2.ApprovalPolicy) (seats int) {
+func (o *oracle) approvalsByReview(sw *audited.Switch, policies []*v1alpha2.ApprovalPolicy) (required int) {
 	if len(sw.Evidence.Attestations) == 0 || !o.codeReviewed(sw.From, sw.To) {
 		return 0
 	}
 	for _, p := range policies {
 		for _, rule := range p.Spec.Rules {
 			if rule.CodeReviews != nil && slices.Contains(sw.Evidence.Reviewed, p.Name+"/"+rule.Name) {
-				seats += int(rule.RequiredApprovals)
+				required += int(rule.RequiredApprovals)
 			}
 		}
 	}
-	return seats
+	return required
 }

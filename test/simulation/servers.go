@@ -143,8 +143,8 @@ func (s *sim) changeServerAtEnd() {
 	s.mustEdit(s.restructureOneServer)
 	if p.chance(200) {
 		s.awaitCandidate("the candidate of a server")
-		slot, _ := s.slotOf(s.release(), dave) // An author always has a veto.
-		s.cast(dave, slot, v1alpha2.RejectPrefix+onOffer(s.release()))
+		suffix, _ := s.suffixOf(s.release(), dave) // An author always has a veto.
+		s.cast(dave, suffix, v1alpha2.RejectPrefix+onOffer(s.release()))
 		s.rest("after the veto of a server")
 		s.seen.add("changes of a server vetoed")
 		s.promoteHealthy()

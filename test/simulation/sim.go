@@ -45,7 +45,7 @@ type sim struct {
 
 	server *apiServer
 	// gate is the operators' self-test of the admission policies.
-	gate release.Gate
+	selfTest release.SelfTester
 	admitter
 	operators []*operator
 	// against is the operator that a planned disturbance waits for. plotted is the number of
@@ -112,7 +112,7 @@ func newSim(seed uint64) *sim {
 	s := &sim{
 		seed: seed, rng: rand.New(rand.NewPCG(seed, 0x636f756e746572)),
 		clock: time.Date(2026, 3, 2, 9, 0, 0, 0, time.UTC),
-		pods:  map[string]*podFacts{}, sickAt: map[string]time.Time{}, seen: newCoverage(), gate: intactGate{},
+		pods:  map[string]*podFacts{}, sickAt: map[string]time.Time{}, seen: newCoverage(), selfTest: passingSelfTest{},
 		podAt: map[string]*podFacts{}, ailments: map[string]ailment{}, hashes: map[*appsv1.Deployment]string{},
 		idleWakeups:    fullIdleWakeups,
 		sentStatus:     map[*appsv1.Deployment]appsv1.DeploymentStatus{},

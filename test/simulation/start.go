@@ -53,8 +53,8 @@ func (s *sim) secondThoughts() {
 }
 
 func (s *sim) withdrawAll() {
-	for _, slot := range slotsOf(s.release()) {
-		s.withdraw(userNamed(s.oracle.votes[slot].user), slot)
+	for _, suffix := range suffixesOf(s.release()) {
+		s.withdraw(userNamed(s.oracle.votes[suffix].user), suffix)
 	}
 }
 

@@ -152,9 +152,9 @@ func releaseLine(o *v1alpha2.Release) string {
 	for _, ref := range editable(o.Spec).Workloads {
 		out += fmt.Sprintf(" %s%.1s", ref.Name, strings.ToLower(string(ref.Strategy)))
 	}
-	for _, slot := range slotsOf(o) {
-		value := o.Annotations[v1alpha2.VotePrefix+slot]
-		out += fmt.Sprintf(" %s:%.18s", slot, value)
+	for _, suffix := range suffixesOf(o) {
+		value := o.Annotations[v1alpha2.VotePrefix+suffix]
+		out += fmt.Sprintf(" %s:%.18s", suffix, value)
 	}
 	out += fmt.Sprintf(" | %s epoch %d", st.Phase, st.Epoch)
 	if a := st.Active; a != nil {

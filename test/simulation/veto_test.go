@@ -35,8 +35,8 @@ func vetoRunningCandidate(t *testing.T, seed uint64) (wasRunning bool) {
 		return false
 	}
 	inStorage(s, policyKey("production"), func(p *v1alpha2.ApprovalPolicy) { p.Spec.Rules[0].CanVeto = true })
-	slot, _ := s.slotOf(rel, erin)
-	s.cast(erin, slot, v1alpha2.RejectPrefix+onOffer(rel))
+	suffix, _ := s.suffixOf(rel, erin)
+	s.cast(erin, suffix, v1alpha2.RejectPrefix+onOffer(rel))
 	s.wait(2 * endWithin)
 	if s.seen.events["Pods ended when vetoed"] == 0 {
 		t.Errorf("seed %d: the judge has not seen the Pods end:\n%s", seed, s.trace(traceLines))

@@ -55,11 +55,11 @@ func (p *plugin) doctorCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			gate, err := readGate(cmd.Context(), s, system, args)
+			installation, err := readInstallation(cmd.Context(), s, system, args)
 			if err != nil {
 				return err
 			}
-			checkup := view.CheckupOf(gate)
+			checkup := view.CheckupOf(installation)
 			if err := p.printReport(checkup); err != nil {
 				return err
 			}
@@ -77,30 +77,30 @@ func (p *plugin) doctorCommand() *cobra.Command {
 	return cmd
 }
 
-// readGate reads the parts of the approval gate that the user is allowed to read.
-func readGate(ctx context.Context, s *session.Session, operatorNamespace string, args []string) (*view.Gate, error) {
-	g := &view.Gate{Namespace: s.Namespace, OperatorNamespace: operatorNamespace, Now: s.Now(), Unread: map[string]string{}}
+// readInstallation reads the parts of the approval gate that the user is allowed to read.
+func readInstallation(ctx context.Context, s *session.Session, operatorNamespace string, args []string) (*view.Installation, error) {
+	installed := &view.Installation{Namespace: s.Namespace, OperatorNamespace: operatorNamespace, Now: s.Now(), Unread: map[string]string{}}
 	var err error
-	if g.Releases, err = readReleases(ctx, s, args); err != nil {
+	if installed.Releases, err = readReleases(ctx, s, args); err != nil {
 		return nil, err
 	}
-	g.Logins, g.People = s.Voters(ctx)
-	if err := readRestrictedParts(ctx, s, operatorNamespace, g); err != nil {
+	installed.Logins, installed.People = s.Voters(ctx)
+	if err := readRestrictedParts(ctx, s, operatorNamespace, installed); err != nil {
 		return nil, err
 	}
 	w := &view.World{}
 	if err := s.ReadPolicies(ctx, w); err != nil {
 		return nil, err
 	}
-	g.Policies = approval.Applicable(w.Policies, s.Namespace)
-	g.PoliciesHidden = w.PoliciesHidden
-	if g.RBAC, g.HiddenRBAC, err = s.RBAC(ctx, s.Namespace, operatorNamespace, metav1.NamespaceSystem); err != nil {
+	installed.Policies = approval.Applicable(w.Policies, s.Namespace)
+	installed.PoliciesHidden = w.PoliciesHidden
+	if installed.RBAC, installed.HiddenRBAC, err = s.RBAC(ctx, s.Namespace, operatorNamespace, metav1.NamespaceSystem); err != nil {
 		return nil, err
 	}
-	if g.Routes, g.HiddenRoutes, err = s.Routes(ctx); err != nil {
+	if installed.Routes, installed.HiddenRoutes, err = s.Routes(ctx); err != nil {
 		return nil, err
 	}
-	if g.Others, err = s.Others(ctx, w); err != nil {
+	if installed.Others, err = s.Others(ctx, w); err != nil {
 		return nil, err
 	}
 	var deleted []v1alpha2.Release
@@ -109,20 +109,20 @@ func readGate(ctx context.Context, s *session.Session, operatorNamespace string,
 			return nil, err
 		}
 	}
-	if g.Endpoints, err = s.Endpoints(ctx, slices.Concat(g.Releases, deleted)); err != nil {
+	if installed.Endpoints, err = s.Endpoints(ctx, slices.Concat(installed.Releases, deleted)); err != nil {
 		return nil, err
 	}
-	if g.Records, err = readRecordStore(ctx, s); err != nil {
+	if installed.Records, err = readRecordStore(ctx, s); err != nil {
 		return nil, err
 	}
-	if g.Person, err = s.WhoAmI(ctx); err != nil {
+	if installed.Person, err = s.WhoAmI(ctx); err != nil {
 		return nil, err
 	}
-	return g, nil
+	return installed, nil
 }
 
 // readRestrictedParts adds the objects that many users may not read. If a read is forbidden, g.Unread says so.
-func readRestrictedParts(ctx context.Context, s *session.Session, operatorNamespace string, g *view.Gate) error {
+func readRestrictedParts(ctx context.Context, s *session.Session, operatorNamespace string, installed *view.Installation) error {
 	index := &v1alpha2.ReleaseIndex{}
 	indexErr := s.Client.Get(ctx, client.ObjectKey{Namespace: v1alpha2.ProbeNamespace, Name: v1alpha2.IndexName}, index)
 	deployments := &appsv1.DeploymentList{}
@@ -141,16 +141,16 @@ func readRestrictedParts(ctx context.Context, s *session.Session, operatorNamesp
 		switch {
 		case read.err == nil || apierrors.IsNotFound(read.err):
 		case apierrors.IsForbidden(read.err):
-			g.Unread[read.guard] = "You are not allowed to read " + read.resource
+			installed.Unread[read.guard] = "You are not allowed to read " + read.resource
 		default:
 			return s.Explain(read.err, "get", read.resource)
 		}
 	}
 
-	g.SelfTest = index.Annotations
-	g.Processes = deployments.Items
-	g.PodSecurity = namespace.Labels[api.EnforceLevelLabel]
-	g.Unlabeled = namespace.Name != "" && namespace.Labels[v1alpha2.GovernedLabel] != "true"
+	installed.SelfTest = index.Annotations
+	installed.Processes = deployments.Items
+	installed.PodSecurity = namespace.Labels[api.EnforceLevelLabel]
+	installed.Unlabeled = namespace.Name != "" && namespace.Labels[v1alpha2.GovernedLabel] != "true"
 	return nil
 }
 

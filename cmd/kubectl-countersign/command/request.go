@@ -67,7 +67,7 @@ func (p *plugin) reinstateCommand() *cobra.Command {
 }
 
 func (p *plugin) reinstate(ctx context.Context, s *session.Session, rel *v1alpha2.Release) error {
-	if active := rel.Status.Active; active != nil && active.Restored && rel.Status.RolledBack == nil {
+	if active := rel.Status.Active; active != nil && active.Reinstated && rel.Status.RolledBack == nil {
 		p.printLine("Release %s has already reinstated %s.", rel.Name, summary.VersionsOf(&rel.Status).Active)
 		return nil
 	}
@@ -181,10 +181,10 @@ func isFulfilled(key string, status *v1alpha2.ReleaseStatus) bool {
 	if halted := status.Candidate.Halted; halted != nil {
 		return key == v1alpha2.AbortAnnotation && halted.Reason == v1alpha2.ReasonAborted
 	}
-	isRetriedFailure := func(setback v1alpha2.Setback) bool {
-		return setback.Repeated && (setback.Kind == v1alpha2.SetbackCheckFailure || setback.Kind == v1alpha2.SetbackJobFailure)
+	isRetriedFailure := func(attempt v1alpha2.FailedAttempt) bool {
+		return attempt.Repeated && (attempt.Kind == v1alpha2.AttemptFailedCheck || attempt.Kind == v1alpha2.AttemptFailedJob)
 	}
-	return key == v1alpha2.RetryAnnotation && slices.ContainsFunc(status.Setbacks, isRetriedFailure)
+	return key == v1alpha2.RetryAnnotation && slices.ContainsFunc(status.FailedAttempts, isRetriedFailure)
 }
 
 func (p *plugin) pauseCommand(verb, short string, paused bool) *cobra.Command {

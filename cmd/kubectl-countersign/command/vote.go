@@ -27,7 +27,7 @@ func (p *plugin) voteCommand(verb session.Verb, short string) *cobra.Command {
 func (p *plugin) withdrawCommand() *cobra.Command {
 	cmd := p.newReleaseCommand("withdraw", "Withdraw your approval or "+
 		"rejection", func(ctx context.Context, s *session.Session, name string) error {
-		rel, slot, err := s.OwnVote(ctx, name)
+		rel, suffix, err := s.OwnVote(ctx, name)
 		if errors.Is(err, session.ErrNoVote) {
 			p.printLine("You have no vote on Release %s, so there is nothing to withdraw.", name)
 			return nil
@@ -35,7 +35,7 @@ func (p *plugin) withdrawCommand() *cobra.Command {
 		if err != nil {
 			return err
 		}
-		voted := rel.Annotations[v1alpha2.VotePrefix+slot]
+		voted := rel.Annotations[v1alpha2.VotePrefix+suffix]
 		if active := rel.Status.Active; active != nil && active.Digest == voted {
 			return fmt.Errorf("it is too late, because the revision that you approved already receives traffic\nTo roll back: %s",
 				wording.PluginCommand(rel, "rollback"))
@@ -45,7 +45,7 @@ func (p *plugin) withdrawCommand() *cobra.Command {
 				return err
 			}
 		}
-		if err := s.Withdraw(ctx, rel, slot); err != nil {
+		if err := s.Withdraw(ctx, rel, suffix); err != nil {
 			return err
 		}
 		p.printLine("Your vote on Release %s is withdrawn.", name)
@@ -62,11 +62,11 @@ func (p *plugin) commentCommand() *cobra.Command {
 		if message == "" {
 			return fmt.Errorf("a comment is required\nUsage: kubectl countersign comment %s -n %s -m \"...\"", name, s.Namespace)
 		}
-		rel, slot, err := s.OwnVote(ctx, name)
+		rel, suffix, err := s.OwnVote(ctx, name)
 		if err != nil {
 			return err
 		}
-		if err := s.Annotate(ctx, rel, map[string]any{v1alpha2.CommentPrefix + slot: message}); err != nil {
+		if err := s.Annotate(ctx, rel, map[string]any{v1alpha2.CommentPrefix + suffix: message}); err != nil {
 			return err
 		}
 		p.printLine("Added the comment to your vote on Release %s.", name)

@@ -218,7 +218,7 @@ func (o *Observer) readData(
 	ctx context.Context, metadata *metav1.PartialObjectMetadata, ref v1alpha2.ConfigRef, keys []configcopy.Key,
 ) (configData, error) {
 	key := objectKey{metadata.Namespace, string(ref.Kind), ref.Name}
-	known, isKnown := o.Memory.config.get(key, o.scope+versionOf(metadata))
+	known, isKnown := o.Memory.config.get(key, o.audience+versionOf(metadata))
 	if isKnown && known.knowsKeys(keys) {
 		return known, nil
 	}
@@ -234,7 +234,7 @@ func (o *Observer) readData(
 	if isKnown && versionOf(object) == versionOf(metadata) {
 		maps.Copy(contents.keys, known.keys) // another template can use other keys of this object
 	}
-	o.Memory.config.put(key, o.scope+versionOf(object), contents)
+	o.Memory.config.put(key, o.audience+versionOf(object), contents)
 	return contents, nil
 }
 
@@ -253,10 +253,10 @@ func (o *Observer) describeData(object client.Object, keys []configcopy.Key) (co
 		contents.keys = findKeys(keys, object.Data, object.BinaryData)
 		contents.settings = authors.SettingsOf(object)
 		contents.withoutValues = revision.WithoutValues(object)
-		contents.changes = o.Verifier.ConfigChanges(o.scope, v1alpha2.ConfigMap, object, o.Hasher.ForReceipt(hash))
+		contents.changes = o.Verifier.ConfigChanges(o.audience, v1alpha2.ConfigMap, object, o.Hasher.ForReceipt(hash))
 	case *corev1.Secret:
 		contents.keys = findKeys(keys, object.StringData, object.Data)
-		contents.changes = o.Verifier.ConfigChanges(o.scope, v1alpha2.Secret, object, o.Hasher.ForReceipt(hash))
+		contents.changes = o.Verifier.ConfigChanges(o.audience, v1alpha2.Secret, object, o.Hasher.ForReceipt(hash))
 		contents.secret = configcopy.Secret{
 			Hash:    hash,
 			Values:  o.Hasher.Values(object, contents.changes),

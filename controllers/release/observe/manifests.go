@@ -31,7 +31,7 @@ func (o *Observer) readManifest(w *world.World, svc *corev1.Service) world.Manif
 	}
 	manifest.WantedPortsHash, manifest.ServedPortsHash = servicespec.RevisionHashes(svc)
 	ref := v1alpha2.ConfigRef{Kind: servicespec.Kind, Name: svc.Name}
-	changes := o.Verifier.ConfigChanges(o.scope, servicespec.Kind, svc, servicespec.ManifestHash(svc))
+	changes := o.Verifier.ConfigChanges(o.audience, servicespec.Kind, svc, servicespec.ManifestHash(svc))
 	changes = configcopy.WithBackup(changes, restorersOf(w))
 	manifest.SelectorHistory = authors.SelectorHistory(changes, servicespec.SelectorHash(&corev1.Service{}), manifest.SelectorHash)
 	hasSamePorts := func(a, b configcopy.Change) bool { return a.Hash == b.Hash }

@@ -20,7 +20,7 @@ func (o *Observer) readReleaseIndex(ctx context.Context, w *world.World) error {
 	if err := o.Client.Get(ctx, key, o.index, client.UnsafeDisableDeepCopy); client.IgnoreNotFound(err) != nil {
 		return fmt.Errorf("get ReleaseIndex %s: %w", key, err)
 	}
-	o.scope = receipt.Scope(o.Cluster, string(o.index.UID))
+	o.audience = receipt.Audience(o.Cluster, string(o.index.UID))
 	w.Namespace = world.NamespaceInspection{Passed: o.index.Inspected, BlockingObject: o.index.Planted, UntrustedNames: o.index.Spent}
 	w.IndexFull = o.index.Full()
 	w.NotInIndex = !o.index.Releases[w.Release.Name]

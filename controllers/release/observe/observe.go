@@ -74,8 +74,8 @@ type Observer struct {
 
 	// index is the ReleaseIndex of the current Read.
 	index *v1alpha2.ReleaseIndex
-	// scope names the cluster and that ReleaseIndex. The receipt of a change to an object counts only if it has this scope.
-	scope string
+	// audience names the cluster and that ReleaseIndex. The receipt of a change to an object counts only if it has this audience.
+	audience string
 }
 
 // Read reads the state of a Release. Missing objects are part of the result. An error

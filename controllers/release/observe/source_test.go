@@ -122,7 +122,7 @@ func TestAuthorsOfADeploymentEndWithTheReleaseIndex(t *testing.T) {
 		t.Fatal(err)
 	}
 	annotation, err := signer.AddConfigAuthors(t.Context(), "", "alice", receipt.ConfigAuthors{
-		Cluster:   receipt.Scope("c1", "first"),
+		Cluster:   receipt.Audience("c1", "first"),
 		Namespace: deployment.Namespace,
 		Kind:      "Deployment",
 		Name:      deployment.Name,

@@ -128,9 +128,9 @@ func (r Record) with(what string, names ...string) Record {
 	return r
 }
 
-// hasRoomFor reports whether the status can hold more authors. If not, the writers of an object count as unknown, so that a user with
+// canHold reports whether the status can hold more authors. If not, the writers of an object count as unknown, so that a user with
 // many accounts cannot block the candidate.
-func (r Record) hasRoomFor(names []string) bool {
+func (r Record) canHold(names []string) bool {
 	return len(merge(r.Names, names)) <= approval.MaxAuthors
 }
 

@@ -88,10 +88,10 @@ func (list Changes) With(changes ...v1alpha2.AuthoredChange) Changes {
 
 // AfterPromotion drops the forgotten changes, and keeps the latest others that fit into half of the capacity.
 func (list Changes) AfterPromotion() (kept Changes) {
-	room := maxChangedFields / 2
+	remaining := maxChangedFields / 2
 	for _, change := range list {
-		change.Fields = change.Fields[:min(len(change.Fields), room)]
-		room -= len(change.Fields)
+		change.Fields = change.Fields[:min(len(change.Fields), remaining)]
+		remaining -= len(change.Fields)
 		if !isForgotten(change) && len(kept) < maxChanges/2 {
 			kept = append(kept, change)
 		}

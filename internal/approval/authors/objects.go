@@ -78,7 +78,7 @@ func (r Record) withChanges(objects Objects, git Attested, people identity.Rule)
 		if unsigned != nil {
 			allUnsigned = append(allUnsigned, *unsigned)
 		}
-		if r.hasRoomFor(names) {
+		if r.canHold(names) {
 			r = r.with(describe(change.ConfigRef), names...)
 		} else {
 			unknown = slices.Insert(unknown, 0, v1alpha2.UnknownAuthor{Cause: v1alpha2.CauseTooManyAuthors})
@@ -177,7 +177,7 @@ func (r Record) withResets(resets []reset, git Attested) (Record, v1alpha2.Unkno
 	isAttested := func(earlier v1alpha2.UnknownAuthor) bool { return git.Has(earlier.Kind, earlier.Name) }
 	unknown := slices.DeleteFunc(r.Unknown.Only(v1alpha2.CauseReverted), isAttested)
 	for _, reset := range resets {
-		allFit := r.hasRoomFor(reset.Names)
+		allFit := r.canHold(reset.Names)
 		if allFit {
 			r = r.with(describe(reset.object), reset.Names...)
 		}

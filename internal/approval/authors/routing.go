@@ -153,7 +153,7 @@ func (r Record) withUnlisted(services []v1alpha2.UnlistedService, people identit
 	var unknown v1alpha2.UnknownAuthors
 	for _, service := range services {
 		ref := v1alpha2.ConfigRef{Kind: serviceKind, Name: service.Name}
-		if r.hasRoomFor(service.Authors) {
+		if r.canHold(service.Authors) {
 			r = r.withPeople("spec.services, which no longer lists "+describe(ref), service.Authors, people)
 		}
 		if len(service.Authors) == 0 || !r.hasAll(service.Authors) {

@@ -56,10 +56,10 @@ func (r Result) Contributors(earlier []v1alpha2.Contributor) []v1alpha2.Contribu
 
 // Brief returns the Provenance for the status, with the latest changes only.
 func (r Result) Brief() (brief []v1alpha2.Provenance) {
-	room := maxChanges
+	remaining := maxChanges
 	for _, p := range r.Provenance {
-		changes := p.Changes[:min(len(p.Changes), maxPerSubject, room)]
-		room -= len(changes)
+		changes := p.Changes[:min(len(p.Changes), maxPerSubject, remaining)]
+		remaining -= len(changes)
 
 		p.Subject = shortLine(p.Subject, 512)
 		p.Repository = shortLine(p.Repository, 256)

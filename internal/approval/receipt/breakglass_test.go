@@ -18,7 +18,7 @@ const use = "0123456789abcdef"
 
 func aReview() Statement {
 	s := aVote()
-	s.Slot, s.Decision, s.User, s.Groups, s.Permitted = "erin", "", "erin@example.com", []string{"sre"}, []string{"p.a"}
+	s.Suffix, s.Decision, s.User, s.Groups, s.Permitted = "erin", "", "erin@example.com", []string{"sre"}, []string{"p.a"}
 	s.Digest, s.Use = "", use
 	return s
 }
@@ -67,12 +67,12 @@ func TestTheReceiptOfAReviewCoversItsVerdictAndComment(t *testing.T) {
 func TestBreakGlassAndReviewsAreProven(t *testing.T) {
 	rel := withBreakGlass(t)
 	breakGlassRequests, reviews := BreakGlassRequests(rel, "c1", trusting()), Reviews(rel, "c1", trusting())
-	want := approval.BreakGlassRequest{Slot: "erin", Digest: digestA, Ticket: "INC-1", Reason: "checkout is down", User: "erin@example.com", Groups: []string{"sre"}, At: aVote().At}
+	want := approval.BreakGlassRequest{Suffix: "erin", Digest: digestA, Ticket: "INC-1", Reason: "checkout is down", User: "erin@example.com", Groups: []string{"sre"}, At: aVote().At}
 	want.ID = BreakGlassID(rel.Annotations[v1alpha2.BreakGlassReceiptPrefix+"erin"])
 	if len(breakGlassRequests) != 1 || fmt.Sprint(breakGlassRequests[0]) != fmt.Sprint(want) {
 		t.Errorf("got %+v, want %+v", breakGlassRequests, want)
 	}
-	review := approval.BreakGlassReview{Slot: "erin", ID: use, Verdict: v1alpha2.VerdictJustified, User: "erin@example.com", Groups: []string{"sre"}, At: aVote().At, Permitted: []string{"p.a"}}
+	review := approval.BreakGlassReview{Suffix: "erin", ID: use, Verdict: v1alpha2.VerdictJustified, User: "erin@example.com", Groups: []string{"sre"}, At: aVote().At, Permitted: []string{"p.a"}}
 	if len(reviews) != 1 || fmt.Sprint(reviews[0]) != fmt.Sprint(review) {
 		t.Errorf("got %+v, want %+v", reviews, review)
 	}
@@ -148,7 +148,7 @@ func TestBreakGlassAndReviewsNeedAValidReceipt(t *testing.T) {
 		"OtherNamespace": {change: both(func(c *Statement) { c.Namespace = "bank" }), why: "in namespace bank"},
 		"OtherName":      {change: both(func(c *Statement) { c.Name = "bank" }), why: "written for bank"},
 		"OtherUID":       {change: both(func(c *Statement) { c.UID = "u0" }), why: "an earlier Release"},
-		"OtherSlot":      {change: both(func(c *Statement) { c.Slot = "x" }), why: "for annotation key x"},
+		"OtherSlot":      {change: both(func(c *Statement) { c.Suffix = "x" }), why: "for annotation key x"},
 		"OtherDigest":    {change: both(func(c *Statement) { c.Digest = digestB }), why: "for another digest"},
 		"OtherUse":       {change: both(func(c *Statement) { c.Use = "other" }), why: "for another use"},
 		"OtherUser":      {change: both(func(c *Statement) { c.User = "bob" }), why: "different users"},
@@ -180,7 +180,7 @@ func TestBreakGlassAndReviewsNeedAValidReceipt(t *testing.T) {
 func TestIncompleteBreakGlassIsNotSigned(t *testing.T) {
 	for name, change := range map[string]func(*Statement){
 		"NoCluster": func(b *Statement) { b.Cluster = "" }, "NoUID": func(b *Statement) { b.UID = "" }, "NoDigest": func(b *Statement) { b.Digest = "" },
-		"NoSlot": func(b *Statement) { b.Slot = "" }, "NoNonce": func(b *Statement) { b.Nonce = "" }, "NoUser": func(b *Statement) { b.User = "" },
+		"NoSlot": func(b *Statement) { b.Suffix = "" }, "NoNonce": func(b *Statement) { b.Nonce = "" }, "NoUser": func(b *Statement) { b.User = "" },
 		"NoTicket": func(b *Statement) { b.Ticket = "" }, "NoReason": func(b *Statement) { b.Reason = "" }, "OddUser": func(b *Statement) { b.User = "a b" },
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -34,9 +34,9 @@ type ConfigAuthors struct {
 	configcopy.Change
 }
 
-// Scope ties a receipt to the ReleaseIndex of a namespace, which exists only while the namespace has its label.
+// Audience ties a receipt to the ReleaseIndex of a namespace, which exists only while the namespace has its label.
 // Without the label, no admission policy keeps people from writing receipts in the names of others.
-func Scope(cluster, index string) string { return cluster + index }
+func Audience(cluster, index string) string { return cluster + index }
 
 // maxChanges is how many changes an annotation has. Only those since the last promotion matter.
 const maxChanges = 16

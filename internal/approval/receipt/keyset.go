@@ -25,8 +25,8 @@ const (
 	MaxKeys = 16
 )
 
-// KeySlots are the names of the two places for private keys.
-var KeySlots = []string{"a", "b"}
+// SecretSuffixes end the names of the two Secrets for private keys.
+var SecretSuffixes = []string{"a", "b"}
 
 // Key is a public key.
 type Key struct {
@@ -34,8 +34,8 @@ type Key struct {
 	ID string `json:"id"`
 	// Public is the key in base64.
 	Public string `json:"public"`
-	// Slot is the slot of the private key.
-	Slot string `json:"slot,omitempty"`
+	// Suffix ends the name of the Secret with the private key.
+	Suffix string `json:"slot,omitempty"`
 	// CreatedAt is when the key was created.
 	CreatedAt time.Time `json:"createdAt,omitzero"`
 	// TrustedUntil is when approvals with this key become invalid. The current key does not have
@@ -76,11 +76,11 @@ func (k Key) decodePublicKey() (ed25519.PublicKey, error) {
 }
 
 // NewKey describes a public key that was created at this time.
-func NewKey(public ed25519.PublicKey, slot string, now time.Time) Key {
+func NewKey(public ed25519.PublicKey, suffix string, now time.Time) Key {
 	return Key{
 		ID:        KeyID(public),
 		Public:    base64.StdEncoding.EncodeToString(public),
-		Slot:      slot,
+		Suffix:    suffix,
 		CreatedAt: wholeSecondsUTC(now),
 	}
 }
@@ -137,8 +137,8 @@ func (s KeySet) checkKeys() error {
 		if isCurrent != (k.TrustedUntil == nil) {
 			return errors.New("every key except the first needs trustedUntil")
 		}
-		if !slices.Contains(KeySlots, k.Slot) {
-			return fmt.Errorf("key %s is in slot %q, which does not exist", k.ID, k.Slot)
+		if !slices.Contains(SecretSuffixes, k.Suffix) {
+			return fmt.Errorf("key %s is in slot %q, which does not exist", k.ID, k.Suffix)
 		}
 	}
 	return nil

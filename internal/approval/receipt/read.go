@@ -20,7 +20,7 @@ import (
 const MaxComment = 512
 
 // CheckedStatement is a statement in an annotation. Without a valid receipt, Err says why, and the statement
-// has only its slot and the fields of the annotation's value.
+// has only its suffix and the fields of the annotation's value.
 type CheckedStatement struct {
 	Statement
 	Err error
@@ -34,18 +34,18 @@ func (c CheckedStatement) Problem() string {
 	return c.Err.Error()
 }
 
-// Read returns the statements of one kind on a Release, sorted by slot, and at most kind.MaxSlots.
+// Read returns the statements of one kind on a Release, sorted by key, and at most kind.MaxKeys.
 func Read(rel *v1alpha2.Release, kind Kind, cluster string, v *Verifier) (all []CheckedStatement) {
-	slots := Slots(rel.Annotations, kind.Prefix)
-	for _, slot := range slots[:min(len(slots), kind.MaxSlots)] {
-		claimed, err := kind.Parse(rel.Annotations[kind.Prefix+slot])
-		claimed.Slot = slot
+	suffixes := Suffixes(rel.Annotations, kind.Prefix)
+	for _, suffix := range suffixes[:min(len(suffixes), kind.MaxKeys)] {
+		claimed, err := kind.Parse(rel.Annotations[kind.Prefix+suffix])
+		claimed.Suffix = suffix
 		switch {
 		case err != nil: // the value of the annotation is not valid
-		case kind.ExcessVoidsAll && len(slots) > kind.MaxSlots:
+		case kind.ExcessVoidsAll && len(suffixes) > kind.MaxKeys:
 			err = approval.Explanation{
 				Reason: fmt.Sprintf("the Release has %d %ss, but only %d are allowed, so none counts",
-					len(slots), kind.Noun, kind.MaxSlots),
+					len(suffixes), kind.Noun, kind.MaxKeys),
 				Advice: "remove those without an owner",
 			}
 		default:
@@ -56,34 +56,34 @@ func Read(rel *v1alpha2.Release, kind Kind, cluster string, v *Verifier) (all []
 	return all
 }
 
-// Slots returns the sorted slots of the annotations with a prefix.
-func Slots(annotations map[string]string, prefix string) (slots []string) {
+// Suffixes returns the sorted suffixes of the annotations with a prefix.
+func Suffixes(annotations map[string]string, prefix string) (suffixes []string) {
 	for key := range annotations {
-		if slot, ok := strings.CutPrefix(key, prefix); ok {
-			slots = append(slots, slot)
+		if suffix, ok := strings.CutPrefix(key, prefix); ok {
+			suffixes = append(suffixes, suffix)
 		}
 	}
-	slices.Sort(slots)
-	return slots
+	slices.Sort(suffixes)
+	return suffixes
 }
 
-// SlotOf returns the first slot whose receipt names the user. It verifies no signature.
-func (k Kind) SlotOf(rel *v1alpha2.Release, user string) (slot string, owns bool) {
-	for _, slot := range Slots(rel.Annotations, k.ReceiptPrefix) {
-		if owner, named := Owner(rel.Annotations[k.ReceiptPrefix+slot]); named && owner == user {
-			return slot, true
+// SuffixOf returns the first suffix whose receipt names the user. It verifies no signature.
+func (k Kind) SuffixOf(rel *v1alpha2.Release, user string) (suffix string, owns bool) {
+	for _, suffix := range Suffixes(rel.Annotations, k.ReceiptPrefix) {
+		if owner, named := Owner(rel.Annotations[k.ReceiptPrefix+suffix]); named && owner == user {
+			return suffix, true
 		}
 	}
 	return "", false
 }
 
-// verifyStatement compares the statement that an annotation claims with the receipt in the same slot. It returns the
+// verifyStatement compares the statement that an annotation claims with the receipt under the same key. It returns the
 // signed statement if both match. Otherwise it returns the claimed statement and an error.
 //
-// For example, alice approves sha256:1b2c in her slot. If a user then changes her annotation to sha256:9f00, the
+// For example, alice approves sha256:1b2c under her key. If a user then changes her annotation to sha256:9f00, the
 // signature is still valid, but the error is "the signature is for another digest".
 func verifyStatement(rel *v1alpha2.Release, kind Kind, cluster string, claimed Statement, v *Verifier) (Statement, error) {
-	text, ok := rel.Annotations[kind.ReceiptPrefix+claimed.Slot]
+	text, ok := rel.Annotations[kind.ReceiptPrefix+claimed.Suffix]
 	if !ok {
 		return claimed, fmt.Errorf("the %s has no signature, so the webhook did not sign it", kind.Noun)
 	}
@@ -101,8 +101,8 @@ func verifyStatement(rel *v1alpha2.Release, kind Kind, cluster string, claimed S
 	switch {
 	case thisRelease != signedRelease:
 		return claimed, fmt.Errorf("the signature is for another Release: %s", thisRelease.describeDifference(signedRelease))
-	case signed.Slot != claimed.Slot:
-		return claimed, fmt.Errorf("the signature is for annotation key %s", signed.Slot)
+	case signed.Suffix != claimed.Suffix:
+		return claimed, fmt.Errorf("the signature is for annotation key %s", signed.Suffix)
 	case signed.Decision != claimed.Decision:
 		return claimed, fmt.Errorf("the signature says %s", cmp.Or(signed.Decision, string(signed.Verdict())))
 	case signed.Use != claimed.Use:
@@ -126,14 +126,14 @@ func Votes(rel *v1alpha2.Release, cluster string, v *Verifier) (votes []approval
 	for _, c := range Read(rel, Vote, cluster, v) {
 		if c.Err != nil && !errors.As(c.Err, new(approval.Explanation)) {
 			// The webhook signs only changes, so the user has to remove the annotation first.
-			withdraw := wording.AnnotateCommand(rel, Vote.Prefix+c.Slot+"-")
+			withdraw := wording.AnnotateCommand(rel, Vote.Prefix+c.Suffix+"-")
 			c.Err = approval.Explanation{Reason: c.Err.Error(), Advice: "to vote again, first withdraw the vote", Command: withdraw}
 		}
 		votes = append(votes, approval.Vote{
-			Slot:      c.Slot,
+			Suffix:    c.Suffix,
 			Decision:  approval.Decision(c.Decision),
 			Digest:    c.Digest,
-			Comment:   truncateComment(rel.Annotations[v1alpha2.CommentPrefix+c.Slot]),
+			Comment:   truncateComment(rel.Annotations[v1alpha2.CommentPrefix+c.Suffix]),
 			User:      c.User,
 			Groups:    c.Groups,
 			At:        c.At,
@@ -148,7 +148,7 @@ func Votes(rel *v1alpha2.Release, cluster string, v *Verifier) (votes []approval
 func BreakGlassRequests(rel *v1alpha2.Release, cluster string, v *Verifier) (requests []approval.BreakGlassRequest) {
 	for _, c := range Read(rel, BreakGlass, cluster, v) {
 		requests = append(requests, approval.BreakGlassRequest{
-			Slot:    c.Slot,
+			Suffix:  c.Suffix,
 			Digest:  c.Digest,
 			Ticket:  c.Ticket,
 			Reason:  c.Reason,
@@ -156,7 +156,7 @@ func BreakGlassRequests(rel *v1alpha2.Release, cluster string, v *Verifier) (req
 			Groups:  c.Groups,
 			At:      c.At,
 			Invalid: c.Problem(),
-			ID:      BreakGlassID(rel.Annotations[BreakGlass.ReceiptPrefix+c.Slot]),
+			ID:      BreakGlassID(rel.Annotations[BreakGlass.ReceiptPrefix+c.Suffix]),
 		})
 	}
 	return requests
@@ -166,7 +166,7 @@ func BreakGlassRequests(rel *v1alpha2.Release, cluster string, v *Verifier) (req
 func Reviews(rel *v1alpha2.Release, cluster string, v *Verifier) (reviews []approval.BreakGlassReview) {
 	for _, c := range Read(rel, BreakGlassReview, cluster, v) {
 		reviews = append(reviews, approval.BreakGlassReview{
-			Slot:      c.Slot,
+			Suffix:    c.Suffix,
 			ID:        c.Use,
 			Verdict:   c.Verdict(),
 			Comment:   c.Reason,

@@ -25,7 +25,7 @@ func key(seed byte) ed25519.PrivateKey {
 
 func aVote() Statement {
 	return Statement{
-		Cluster: "c1", Namespace: "shop", Name: "shop", UID: "u1", Slot: "alice", Digest: digestA, Decision: Approve,
+		Cluster: "c1", Namespace: "shop", Name: "shop", UID: "u1", Suffix: "alice", Digest: digestA, Decision: Approve,
 		User: "alice@example.com", Groups: []string{"qa"}, At: time.Date(2026, 3, 4, 5, 6, 7, 0, time.UTC), Nonce: "n1",
 	}
 }
@@ -99,7 +99,7 @@ func TestSignRefusesIncomplete(t *testing.T) {
 		"NoNamespace":     func(v *Statement) { v.Namespace = "" },
 		"NoName":          func(v *Statement) { v.Name = "" },
 		"NoUID":           func(v *Statement) { v.UID = "" },
-		"NoSlot":          func(v *Statement) { v.Slot = "" },
+		"NoSlot":          func(v *Statement) { v.Suffix = "" },
 		"NoNonce":         func(v *Statement) { v.Nonce = "" },
 		"NoUser":          func(v *Statement) { v.User = "" },
 		"UserWithSpace":   func(v *Statement) { v.User = "alice v1" },

@@ -13,8 +13,8 @@ import (
 	"github.com/secure-systems-lab/go-securesystemslib/dsse"
 )
 
-// RestoreSlot is the only slot of kind Restore.
-const RestoreSlot = "restore"
+// RestoreSuffix is the only suffix of kind Restore.
+const RestoreSuffix = "restore"
 
 // Restore is the confirmation that a revision comes from a backup.
 var Restore = Kind{
@@ -27,7 +27,7 @@ var Restore = Kind{
 
 // Confirmation returns the confirmation of a restore. It is the zero value without a valid receipt.
 func Confirmation(rel *v1alpha2.Release, cluster string, v *Verifier) Statement {
-	claimed := Statement{Slot: RestoreSlot, Digest: rel.Annotations[v1alpha2.RestoreAnnotation]}
+	claimed := Statement{Suffix: RestoreSuffix, Digest: rel.Annotations[v1alpha2.RestoreAnnotation]}
 	signed, err := verifyStatement(rel, Restore, cluster, claimed, v)
 	if err != nil {
 		return Statement{}

@@ -31,8 +31,8 @@ type Statement struct {
 	Namespace string `json:"namespace"`
 	Name      string `json:"name"`
 	UID       string `json:"uid"`
-	// Slot is the part of the annotation's key after the slash.
-	Slot string `json:"slot"`
+	// Suffix is the part of the annotation's key after the slash.
+	Suffix string `json:"slot"`
 	// Digest identifies the candidate. It is empty in a review, and if a vote was withdrawn.
 	Digest string `json:"digest,omitempty"`
 	// Use is the BreakGlassID of the reviewed use. Only a review has it.
@@ -61,14 +61,14 @@ type Statement struct {
 type Kind struct {
 	// Noun names the kind in messages.
 	Noun string
-	// Prefix begins the key of the annotation. The slot follows.
+	// Prefix begins the key of the annotation. The suffix follows.
 	Prefix string
-	// ReceiptPrefix begins the key of the annotation with the receipt. The slot follows.
+	// ReceiptPrefix begins the key of the annotation with the receipt. The suffix follows.
 	ReceiptPrefix string
 	// PayloadType is signed, too, so that no receipt is valid as another kind.
 	PayloadType string
-	// MaxSlots is how many of these annotations a Release can have.
-	MaxSlots int
+	// MaxKeys is how many of these annotations a Release can have.
+	MaxKeys int
 	// Parse returns the fields that the value of the annotation has. Its error is an approval.Explanation.
 	Parse func(value string) (Statement, error)
 	// Subjects returns the digests or IDs on which such a statement can still have an effect.
@@ -77,12 +77,12 @@ type Kind struct {
 	// SignsWithdrawal leaves a receipt after a withdrawal. The annotation key then keeps its owner, and the
 	// earlier signature cannot be restored.
 	SignsWithdrawal bool
-	// ExcessVoidsAll makes all statements invalid if there are more than MaxSlots. Otherwise a user could hide a
+	// ExcessVoidsAll makes all statements invalid if there are more than MaxKeys. Otherwise a user could hide a
 	// rejection behind many votes without an effect.
 	ExcessVoidsAll bool
-	// SlotPerSubject gives a person one slot for each digest or ID, because several promotions can wait
-	// for a review. Otherwise a person has only one slot.
-	SlotPerSubject bool
+	// KeyPerSubject gives a person one key for each digest or ID, because several promotions can wait
+	// for a review. Otherwise a person has only one key.
+	KeyPerSubject bool
 
 	// hasRequiredFields reports whether a statement has the fields of this kind.
 	hasRequiredFields func(Statement) bool
@@ -95,7 +95,7 @@ var (
 		Prefix:          v1alpha2.VotePrefix,
 		ReceiptPrefix:   v1alpha2.ReceiptPrefix,
 		PayloadType:     "application/vnd.countersign.vote.v1+json",
-		MaxSlots:        approval.MaxVotes,
+		MaxKeys:         approval.MaxVotes,
 		Subjects:        approval.VoteDigests,
 		SignsWithdrawal: true,
 		ExcessVoidsAll:  true,
@@ -111,13 +111,13 @@ var (
 		},
 	}
 	BreakGlass = Kind{
-		Noun:           "break-glass request",
-		Prefix:         v1alpha2.BreakGlassPrefix,
-		ReceiptPrefix:  v1alpha2.BreakGlassReceiptPrefix,
-		PayloadType:    "application/vnd.countersign.break-glass.v1+json",
-		MaxSlots:       8,
-		Subjects:       approval.BreakGlassDigests,
-		SlotPerSubject: true,
+		Noun:          "break-glass request",
+		Prefix:        v1alpha2.BreakGlassPrefix,
+		ReceiptPrefix: v1alpha2.BreakGlassReceiptPrefix,
+		PayloadType:   "application/vnd.countersign.break-glass.v1+json",
+		MaxKeys:       8,
+		Subjects:      approval.BreakGlassDigests,
+		KeyPerSubject: true,
 		Parse: func(value string) (Statement, error) {
 			request, err := approval.ParseBreakGlass(value)
 			return Statement{Digest: request.Digest, Ticket: request.Ticket, Reason: request.Reason}, err
@@ -125,13 +125,13 @@ var (
 		hasRequiredFields: func(s Statement) bool { return s.Digest != "" && s.Ticket != "" && s.Reason != "" },
 	}
 	BreakGlassReview = Kind{
-		Noun:           "review",
-		Prefix:         v1alpha2.ReviewPrefix,
-		ReceiptPrefix:  v1alpha2.ReviewReceiptPrefix,
-		PayloadType:    "application/vnd.countersign.review.v1+json",
-		MaxSlots:       8,
-		Subjects:       approval.ReviewIDs,
-		SlotPerSubject: true,
+		Noun:          "review",
+		Prefix:        v1alpha2.ReviewPrefix,
+		ReceiptPrefix: v1alpha2.ReviewReceiptPrefix,
+		PayloadType:   "application/vnd.countersign.review.v1+json",
+		MaxKeys:       8,
+		Subjects:      approval.ReviewIDs,
+		KeyPerSubject: true,
 		Parse: func(value string) (Statement, error) {
 			review, err := approval.ParseReview(value)
 			return Statement{Use: review.ID, Decision: string(review.Verdict), Reason: review.Comment}, err
@@ -183,7 +183,7 @@ func (k Kind) checkFields(s Statement) error {
 		"namespace": s.Namespace,
 		"name":      s.Name,
 		"uid":       s.UID,
-		"slot":      s.Slot,
+		"slot":      s.Suffix,
 		"nonce":     s.Nonce,
 	})
 }

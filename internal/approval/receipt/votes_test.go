@@ -35,7 +35,7 @@ func shop(t *testing.T) *v1alpha2.Release {
 
 func TestVotesAreProven(t *testing.T) {
 	want := approval.Vote{
-		Slot: "alice", Decision: approval.Approve, Digest: digestA, User: "alice@example.com", Groups: []string{"qa"}, At: aVote().At, Comment: "CHG-481",
+		Suffix: "alice", Decision: approval.Approve, Digest: digestA, User: "alice@example.com", Groups: []string{"qa"}, At: aVote().At, Comment: "CHG-481",
 	}
 	got := Votes(shop(t), "c1", trusting())
 	if len(got) != 1 || fmt.Sprint(got[0]) != fmt.Sprint(want) {
@@ -70,7 +70,7 @@ func TestVotesNeedAValidReceipt(t *testing.T) {
 		"D26 other namespace": {"sec/28: the receipt is from another namespace", signedAs(func(v *Statement) { v.Namespace = "bank" }), "it was written in namespace bank"},
 		"D26 other name":      {"sec/28: the signature is for another Release", signedAs(func(v *Statement) { v.Name = "bank" }), "it was written for bank"},
 		"D26 other uid":       {"sec/06: the receipt is for a deleted Release", signedAs(func(v *Statement) { v.UID = "u0" }), "an earlier Release of the same name"},
-		"OtherSlot":           {"a copy of a receipt in another slot would count twice", signedAs(func(v *Statement) { v.Slot = "bob" }), "the signature is for annotation key bob"},
+		"OtherSlot":           {"a copy of a receipt in another slot would count twice", signedAs(func(v *Statement) { v.Suffix = "bob" }), "the signature is for annotation key bob"},
 		"OtherDigest":         {"sec/04: the signature is for another digest", signedAs(func(v *Statement) { v.Digest = digestB }), "the signature is for another digest"},
 		"Rejection":           {"a rejection cannot become an approval", signedAs(func(v *Statement) { v.Decision = Reject }), "the signature says reject"},
 		"Withdrawn":           {"sec/27: a withdrawn vote cannot be restored", signedAs(withdrawn), "the signature says withdrawn"},
@@ -106,18 +106,18 @@ func TestAdviceOnUnprovenVotes(t *testing.T) {
 // With too many votes, none counts, so that nobody can hide a rejection.
 func TestTooManyVotes(t *testing.T) {
 	rel := shop(t)
-	for i := range Vote.MaxSlots {
+	for i := range Vote.MaxKeys {
 		rel.Annotations[fmt.Sprintf("%sx%02d", v1alpha2.VotePrefix, i)] = digestA
 	}
 	votes := Votes(rel, "c1", trusting())
-	if len(votes) != Vote.MaxSlots || votes[0].User != "" || !strings.Contains(votes[0].Invalid, "33 votes, but only 32 are allowed") {
+	if len(votes) != Vote.MaxKeys || votes[0].User != "" || !strings.Contains(votes[0].Invalid, "33 votes, but only 32 are allowed") {
 		t.Errorf("got %d votes, the first %+v", len(votes), votes[0])
 	}
 	delete(rel.Annotations, v1alpha2.VotePrefix+"x00")
-	if votes = Votes(rel, "c1", trusting()); len(votes) != Vote.MaxSlots || votes[0].User != "alice@example.com" {
+	if votes = Votes(rel, "c1", trusting()); len(votes) != Vote.MaxKeys || votes[0].User != "alice@example.com" {
 		t.Errorf("got %d votes, the first %+v", len(votes), votes[0])
 	}
-	if !slices.IsSortedFunc(votes, func(a, b approval.Vote) int { return strings.Compare(a.Slot, b.Slot) }) {
+	if !slices.IsSortedFunc(votes, func(a, b approval.Vote) int { return strings.Compare(a.Suffix, b.Suffix) }) {
 		t.Error("the votes are not sorted")
 	}
 }

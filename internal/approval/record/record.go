@@ -140,8 +140,8 @@ type Evidence struct {
 	Authors []string `json:"authors,omitempty"`
 	// UnknownAuthor completes "It is unknown who changed", or is empty.
 	UnknownAuthor string `json:"unknownAuthor,omitempty"`
-	// `Seats` are the approvals that counted.
-	Seats []Seat `json:"seats,omitempty"`
+	// Approvals are the approvals that counted.
+	Approvals []Approval `json:"seats,omitempty"`
 	// OtherVotes are the remaining valid votes: rejections without a veto, and approvals that did not count. Records from before
 	// version 0.4.0 lack the field, and later ones have at least an empty list.
 	OtherVotes []Vote      `json:"otherVotes,omitzero"`
@@ -154,7 +154,7 @@ type Evidence struct {
 	Attestations []json.RawMessage `json:"attestations,omitempty"`
 	// Commits has the latest commit of each subject. The changes of the next revision begin at these commits.
 	Commits map[string]string `json:"commits,omitempty"`
-	// Reviewed are the rules that code reviews met, as POLICY/RULE. Without `Seats`, the revision was a standard change.
+	// Reviewed are the rules that code reviews met, as POLICY/RULE. Without Approvals, the revision was a standard change.
 	Reviewed []string `json:"reviewed,omitempty"`
 	// Tested is true if the Pods of the revision had become ready and passed their checks.
 	Tested           bool     `json:"tested,omitempty"`
@@ -199,8 +199,8 @@ type ChangedLine struct {
 	After    string `json:"after,omitempty"`
 }
 
-// Seat is an approval that counted.
-type Seat struct {
+// Approval is an approval that counted.
+type Approval struct {
 	// Rule is POLICY/RULE.
 	Rule string    `json:"rule"`
 	User string    `json:"user"`
@@ -218,7 +218,7 @@ type Vote struct {
 	// Rules are the rules for which the person was eligible, as POLICY/RULE.
 	Rules []string  `json:"rules"`
 	Time  time.Time `json:"time"`
-	// Comment and Receipt are as in a `Seat`.
+	// Comment and Receipt are as in an Approval.
 	Comment string `json:"comment,omitempty"`
 	Receipt string `json:"receipt"`
 }
@@ -328,11 +328,11 @@ type ControlKind string
 
 // Values of ControlKind.
 const (
-	ControlPolicy  ControlKind = "Policy"  // Name, and Policy unless it was deleted
-	ControlKeys    ControlKind = "Keys"    // Keys
-	ControlGate    ControlKind = "Gate"    // Verified and Message
-	ControlDropped ControlKind = "Dropped" // Through and Hash
-	ControlRestore ControlKind = "Restore" // Message, and Name if a new folder of the bucket begins
+	ControlPolicy   ControlKind = "Policy"  // Name, and Policy unless it was deleted
+	ControlKeys     ControlKind = "Keys"    // Keys
+	ControlSelfTest ControlKind = "Gate"    // Verified and Message
+	ControlDropped  ControlKind = "Dropped" // Through and Hash
+	ControlRestore  ControlKind = "Restore" // Message, and Name if a new folder of the bucket begins
 )
 
 // Control is a change of the control itself.

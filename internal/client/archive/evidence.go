@@ -145,19 +145,19 @@ func (rc *recordChecker) checkEvidence(s *record.Switch) error {
 
 	accounts := accountLinks{}
 	accounts.addPeople(e.People)
-	seatsInPolicies := 0
+	requiredByPolicies := 0
 	for _, policy := range e.PolicyContents {
 		for _, rule := range policy.Rules {
-			seatsInPolicies += rule.RequiredApprovals
+			requiredByPolicies += rule.RequiredApprovals
 		}
 	}
-	required := max(seatsInPolicies, e.Required)
+	required := max(requiredByPolicies, e.Required)
 
 	statements, err := rc.verifyAttestations(e)
 	if err == nil && len(e.Reviewed) > 0 {
 		// checkReviews counts the reviewers and the approvers together. After that, the listed votes only have to be valid.
 		err = rc.checkReviews(s, statements, accounts, required)
-		required = len(e.Seats)
+		required = len(e.Approvals)
 	}
 	return cmp.Or(err, rc.checkApprovers(s, accounts, required))
 }
@@ -176,18 +176,18 @@ func (rc *recordChecker) checkApprovers(s *record.Switch, accounts accountLinks,
 	}
 
 	approvers := map[string]bool{}
-	for _, seat := range e.Seats {
-		signed, err := rc.checkReceipt(receipt.Vote, seat.Receipt, seat.User, seat.Time, s.StartTime)
-		person := accounts.personOf(seat.User)
+	for _, counted := range e.Approvals {
+		signed, err := rc.checkReceipt(receipt.Vote, counted.Receipt, counted.User, counted.Time, s.StartTime)
+		person := accounts.personOf(counted.User)
 		switch {
 		case err != nil:
 			return err
 		case signed.Decision != receipt.Approve:
-			return fmt.Errorf("the vote of %s is not an approval", seat.User)
+			return fmt.Errorf("the vote of %s is not an approval", counted.User)
 		case authors[person]:
-			return fmt.Errorf("the approver %s is an author", seat.User)
+			return fmt.Errorf("the approver %s is an author", counted.User)
 		case approvers[person]:
-			return fmt.Errorf("the approver %s counts twice", seat.User)
+			return fmt.Errorf("the approver %s counts twice", counted.User)
 		}
 		approvers[person] = true
 	}

@@ -23,10 +23,10 @@ func Promotion(rel record.Release, epoch int64, from string, at time.Time) *reco
 	return operator.promotion(rel, epoch, from, at)
 }
 
-func Approval(r *record.Record, rule, user string, at time.Time) record.Seat {
-	seat := operator.seat(r.Release, approvalBy(user, r.Switch.To, at))
-	seat.Rule = rule
-	return seat
+func Approval(r *record.Record, rule, user string, at time.Time) record.Approval {
+	counted := operator.countedApproval(r.Release, approvalBy(user, r.Switch.To, at))
+	counted.Rule = rule
+	return counted
 }
 
 func Of(all []*record.Record) fs.FS {

@@ -47,8 +47,8 @@ func (f Filter) CoversRelease(row records.Row) bool {
 	return matchesAny(f.Namespaces, row.Namespace) && matchesAny(f.Releases, row.Namespace+"/"+row.Name)
 }
 
-// Scope names the selected Releases, as in "shop, team-* (Release api)". It is empty if the filter selects all.
-func (f Filter) Scope() string {
+// Describe names the selected Releases, as in "shop, team-* (Release api)". It is empty if the filter selects all.
+func (f Filter) Describe() string {
 	if len(f.Releases) == 0 {
 		return commaList(f.Namespaces)
 	}

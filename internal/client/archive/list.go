@@ -45,7 +45,7 @@ func (q Query) documentTitle() string {
 	}[q.Kind]
 	const layout = time.DateTime + " UTC"
 	return title +
-		withLabel(" in", q.Scope()) +
+		withLabel(" in", q.Describe()) +
 		withLabel(" from", formatUTC(layout, q.From)) +
 		withLabel(" before", formatUTC(layout, q.Before))
 }

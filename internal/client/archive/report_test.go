@@ -57,11 +57,11 @@ func bank(change func(*record.Record)) []*record.Record {
 		e.RequestTime, e.GateTime, e.TestTime, e.Checks = may(day, 0), may(day, gate), may(day, tested), nil
 		e.Policies, e.PolicyContents[0].Name = []string{"bank"}, "bank"
 		e.PolicyContents[0].Rules = []approval.Rule{{Name: "qa", RequiredApprovals: 1}, {Name: "security", RequiredApprovals: 1, CanVeto: true}}
-		e.Seats = []record.Seat{
+		e.Approvals = []record.Approval{
 			archive.Approval(r, "bank/qa", "bob@example.com", may(day, qa)), archive.Approval(r, "bank/security", "carol@example.com", may(day, security)),
 		}
 		if gate == 0 {
-			e.GateTime, e.Seats, e.Required, e.PolicyContents = time.Time{}, nil, 0, []approval.Policy{{Name: "bank", WithoutApproval: true}}
+			e.GateTime, e.Approvals, e.Required, e.PolicyContents = time.Time{}, nil, 0, []approval.Policy{{Name: "bank", WithoutApproval: true}}
 		}
 		if step > 0 {
 			start, sw := *r, *r.Switch
@@ -96,7 +96,7 @@ func bank(change func(*record.Record)) []*record.Record {
 
 func inEvidence(change func(*record.Evidence)) func(*record.Record) {
 	return func(r *record.Record) {
-		if r.Switch != nil && r.Switch.Evidence != nil && len(r.Switch.Evidence.Seats) > 0 {
+		if r.Switch != nil && r.Switch.Evidence != nil && len(r.Switch.Evidence.Approvals) > 0 {
 			change(r.Switch.Evidence)
 		}
 	}
@@ -137,7 +137,7 @@ func TestEachFigureOfTheReport(t *testing.T) {
 			want: []string{"bank/security 3 3 missing missing", "bank/security missing missing missing missing", "names a single person"},
 		},
 		"a start that may have waited for a window": {query: inBank, change: inEvidence(func(e *record.Evidence) {
-			e.TestTime, e.PolicyContents[0].Windows.Allow = e.Seats[1].Time.Add(time.Second), []approval.Window{{}}
+			e.TestTime, e.PolicyContents[0].Windows.Allow = e.Approvals[1].Time.Add(time.Second), []approval.Window{{}}
 		}), want: []string{"The split of the lead time lacks 2 releases"}},
 		"JSON":                  {query: inBank, format: "json", want: []string{`"medianLeadSeconds": 3120`, `"vetoes": null`, `"failureRate": null`}},
 		"HTML":                  {query: inBank, format: "html", want: []string{"<td>52 min</td>", `<img src="data:image/svg`}},
@@ -201,7 +201,7 @@ func TestNoReport(t *testing.T) {
 		query  archive.Filter
 		change func(*record.Record)
 	}{
-		"is damaged":                       {change: inEvidence(func(e *record.Evidence) { e.Seats[0].Time = e.GateTime })},
+		"is damaged":                       {change: inEvidence(func(e *record.Evidence) { e.Approvals[0].Time = e.GateTime })},
 		`no namespace that matches "bnak"`: {query: archive.Filter{Namespaces: []string{"shop", "bnak"}}},
 		`matches "api" in bank`:            {query: archive.Filter{Namespaces: []string{"bank"}, Releases: []string{"api"}}},
 		"outside the archive":              {query: archive.Filter{From: may(9, 0)}},

@@ -146,8 +146,8 @@ func summarize(sw *record.Switch, from, to *revision.Revision) summary.Summary {
 
 func describeDecision(e *record.Evidence) string {
 	var approvers []string
-	for _, seat := range e.Seats {
-		approvers = append(approvers, seat.User)
+	for _, counted := range e.Approvals {
+		approvers = append(approvers, counted.User)
 	}
 	breakGlass := ""
 	if e.BreakGlass != nil {
@@ -343,7 +343,7 @@ func (d *document) describeEvidence(e *record.Evidence) {
 	d.addResults("Checks", e.Checks)
 	d.addResults("Pre-promotion Jobs", e.PrePromotionJobs)
 	d.addTable("Preconditions", []string{"NAME", "RESULT", "TIME", "SHOWS", "HASH OF THE ANSWER"}, preconditionRows(e.Preconditions))
-	d.addTable("Approvals", []string{"APPROVER", "TIME", "RULE", "COMMENT"}, seatRows(e.Seats))
+	d.addTable("Approvals", []string{"APPROVER", "TIME", "RULE", "COMMENT"}, approvalRows(e.Approvals))
 	d.addVotes("Other votes", e.OtherVotes)
 	if e.BreakGlass != nil {
 		for _, request := range e.BreakGlass.Requests() {
@@ -392,9 +392,9 @@ func sourceRows(all []v1alpha2.Provenance) (rows [][]string) {
 	return rows
 }
 
-func seatRows(seats []record.Seat) (rows [][]string) {
-	for _, seat := range seats {
-		rows = append(rows, []string{seat.User, formatTime(seat.Time), seat.Rule, seat.Comment})
+func approvalRows(approvals []record.Approval) (rows [][]string) {
+	for _, counted := range approvals {
+		rows = append(rows, []string{counted.User, formatTime(counted.Time), counted.Rule, counted.Comment})
 	}
 	return rows
 }

@@ -144,8 +144,8 @@ func countApprovers(e *record.Evidence, c v1alpha2.Change, teams map[string][]st
 			approvers[person] = true
 		}
 	}
-	for _, seat := range e.Seats {
-		approvers[accounts.personOf(seat.User)] = true
+	for _, counted := range e.Approvals {
+		approvers[accounts.personOf(counted.User)] = true
 	}
 	return len(approvers)
 }

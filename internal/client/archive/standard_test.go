@@ -51,7 +51,7 @@ func standardChain(change func(*record.Evidence)) []string {
 	second := operator.promotion(api, 2, first.Switch.To, start)
 	e := second.Switch.Evidence
 	first.Switch.Evidence.Commits = map[string]string{v1alpha2.ManifestsSubject: attested()[2].Commit}
-	e.Seats, e.Required, e.Reviewed, e.Commits = nil, 1, []string{"production/peer"}, map[string]string{v1alpha2.ManifestsSubject: attested()[0].Commit}
+	e.Approvals, e.Required, e.Reviewed, e.Commits = nil, 1, []string{"production/peer"}, map[string]string{v1alpha2.ManifestsSubject: attested()[0].Commit}
 	e.Provenance = []v1alpha2.Provenance{{Subject: v1alpha2.ManifestsSubject, Changes: attested()[:2]}}
 	signStandard(e, pipelineKey, attested())
 	change(e)

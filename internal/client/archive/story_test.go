@@ -55,12 +55,12 @@ func (w webhook) sign(kind receipt.Kind, rel record.Release, s receipt.Statement
 	if s.Cluster == "" {
 		s.Cluster = cluster
 	}
-	s.Namespace, s.Name, s.UID, s.Slot, s.Nonce = rel.Namespace, rel.Name, rel.UID, "slot", rel.UID
+	s.Namespace, s.Name, s.UID, s.Suffix, s.Nonce = rel.Namespace, rel.Name, rel.UID, "slot", rel.UID
 	return receipt.Format(s.User, s.Summary(), must(w.Sign(context.Background(), kind, s)))
 }
 
-func (w webhook) seat(rel record.Release, s receipt.Statement) record.Seat {
-	return record.Seat{Rule: "production/qa", User: s.User, Time: s.At, Receipt: w.sign(receipt.Vote, rel, s)}
+func (w webhook) countedApproval(rel record.Release, s receipt.Statement) record.Approval {
+	return record.Approval{Rule: "production/qa", User: s.User, Time: s.At, Receipt: w.sign(receipt.Vote, rel, s)}
 }
 
 func approvalBy(user, digest string, at time.Time) receipt.Statement {
@@ -89,8 +89,8 @@ func (w webhook) promotion(rel record.Release, epoch int64, from string, at time
 			Policies: []string{"production"}, Required: 2, Authors: []string{"github:alice"}, Keys: w.keys(),
 			PolicyContents: []approval.Policy{{Name: "production", ValidFor: 24 * time.Hour, Rules: []approval.Rule{{Name: "qa", RequiredApprovals: 2}}}},
 			People:         []v1alpha2.Person{{Name: "alice", Users: []string{"alice@example.com", "github:alice"}}},
-			Seats: []record.Seat{
-				w.seat(rel, approvalBy("bob@example.com", to, at.Add(-5*time.Minute))), w.seat(rel, approvalBy("carol@example.com", to, at.Add(-time.Minute))),
+			Approvals: []record.Approval{
+				w.countedApproval(rel, approvalBy("bob@example.com", to, at.Add(-5*time.Minute))), w.countedApproval(rel, approvalBy("carol@example.com", to, at.Add(-time.Minute))),
 			},
 			Provenance: []v1alpha2.Provenance{{Subject: image, Repository: "https://git.example.com/shop/api", Commit: commit, Changes: []v1alpha2.Change{
 				{Commit: commit, Title: "Add invoices", Authors: []string{"github:alice"}, Reviewers: []string{"github:dana"}, Tickets: []v1alpha2.Ticket{{ID: "SHOP-42"}}},
@@ -137,7 +137,7 @@ func story() []*record.Record {
 	second, interrupted, emergency := operator.promotion(api, 2, good, day(1)), operator.promotion(api, 4, good, day(3)), operator.promotion(api, 5, good, day(4))
 	fix, e := emergency.Switch.To, emergency.Switch.Evidence
 	request := receipt.Statement{User: "oncall@example.com", Digest: fix, At: day(4), Ticket: "INC-7", Reason: "Payments fail"}
-	emergency.Switch.Reason, e.Seats, e.BreakGlass = v1alpha2.SwitchBreakGlass, nil, &record.BreakGlass{
+	emergency.Switch.Reason, e.Approvals, e.BreakGlass = v1alpha2.SwitchBreakGlass, nil, &record.BreakGlass{
 		User: request.User, Ticket: request.Ticket, Reason: request.Reason, Time: day(4), DueTime: day(6), Receipt: operator.sign(receipt.BreakGlass, api, request),
 	}
 	emergency.BreakGlassID = receipt.BreakGlassID(e.BreakGlass.Receipt)

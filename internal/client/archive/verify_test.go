@@ -79,7 +79,7 @@ func TestForgedContentNamesTheFirstBadRecord(t *testing.T) {
 		return func(all chain) {
 			s := approvalBy("bob@example.com", all[firstAt].Switch.To, start)
 			edit(&s)
-			all[firstAt].Switch.Evidence.Seats[0] = operator.seat(api, s)
+			all[firstAt].Switch.Evidence.Approvals[0] = operator.countedApproval(api, s)
 		}
 	}
 	forger, other := newWebhook("forger"), record.Release{Namespace: "shop", Name: "api", UID: "other"}
@@ -90,13 +90,13 @@ func TestForgedContentNamesTheFirstBadRecord(t *testing.T) {
 	}{
 		"other content":    {evidence(func(e *record.Evidence) { e.Content += " " }), firstAt, "does not have the digest"},
 		"another workload": {evidence(func(e *record.Evidence) { e.Content = strings.Replace(e.Content, "mailer", "miner", 1) }), firstAt, "does not have the digest"},
-		"another name":     {evidence(func(e *record.Evidence) { e.Seats[0].User = "ceo" }), firstAt, "it names the user bob@"},
-		"another time":     {evidence(func(e *record.Evidence) { e.Seats[0].Time = start }), firstAt, "it has the time"},
-		"one person twice": {evidence(func(e *record.Evidence) { e.Seats[1] = e.Seats[0] }), firstAt, "counts twice"},
+		"another name":     {evidence(func(e *record.Evidence) { e.Approvals[0].User = "ceo" }), firstAt, "it names the user bob@"},
+		"another time":     {evidence(func(e *record.Evidence) { e.Approvals[0].Time = start }), firstAt, "it has the time"},
+		"one person twice": {evidence(func(e *record.Evidence) { e.Approvals[1] = e.Approvals[0] }), firstAt, "counts twice"},
 		"two accounts": {evidence(func(e *record.Evidence) {
 			e.People = []v1alpha2.Person{{Users: []string{"bob@example.com", "x"}}, {Users: []string{"carol@example.com", "x"}}}
 		}), firstAt, "counts twice"},
-		"fewer seats than the recorded policy has": {evidence(func(e *record.Evidence) { e.Seats, e.Required = e.Seats[:1], 1 }), firstAt, "1 of 2 required"},
+		"fewer seats than the recorded policy has": {evidence(func(e *record.Evidence) { e.Approvals, e.Required = e.Approvals[:1], 1 }), firstAt, "1 of 2 required"},
 		"no extra approval":                        {evidence(func(e *record.Evidence) { e.Required = 3 }), firstAt, "2 of 3 required"},
 		"an author's other account":                {vote(func(s *receipt.Statement) { s.User = "alice@example.com" }), firstAt, "is an author"},
 		"a rejection":                              {vote(func(s *receipt.Statement) { s.Decision = receipt.Reject }), firstAt, "not an approval"},
@@ -105,11 +105,11 @@ func TestForgedContentNamesTheFirstBadRecord(t *testing.T) {
 		"a vote in another cluster":                {vote(func(s *receipt.Statement) { s.Cluster = "staging" }), firstAt, "another cluster or Release"},
 		"a vote on another digest":                 {vote(func(s *receipt.Statement) { s.Digest = record.Hash(nil) }), firstAt, "another digest"},
 		"a vote on another Release": {func(all chain) {
-			all[firstAt].Switch.Evidence.Seats[0] = operator.seat(other, approvalBy("bob@example.com", all[firstAt].Switch.To, start))
+			all[firstAt].Switch.Evidence.Approvals[0] = operator.countedApproval(other, approvalBy("bob@example.com", all[firstAt].Switch.To, start))
 		}, firstAt, "another cluster or Release"},
 		"the content of another Release": {func(all chain) { all[firstAt].Release = other }, firstAt, "content is for another"},
 		"a forged receipt": {func(all chain) {
-			all[firstAt].Switch.Evidence.Seats = forger.promotion(api, 1, "", start).Switch.Evidence.Seats
+			all[firstAt].Switch.Evidence.Approvals = forger.promotion(api, 1, "", start).Switch.Evidence.Approvals
 		}, firstAt, "not from a trusted key"},
 		"a forged receipt with its key, under a known ID": {func(all chain) {
 			all[firstAt] = forger.promotion(api, 1, "", start)
@@ -128,7 +128,7 @@ func TestForgedContentNamesTheFirstBadRecord(t *testing.T) {
 			all[reviewAt].Review = operator.review("bob@example.com", "other", start).Review
 		}, reviewAt, "for another use"},
 		"a use with the ID of another": {func(all chain) { all[emergencyAt].BreakGlassID = "other" }, emergencyAt, "has another ID"},
-		"a vote as a review":           {func(all chain) { all[reviewAt].Review.Receipt = all[firstAt].Switch.Evidence.Seats[0].Receipt }, reviewAt, "another type"},
+		"a vote as a review":           {func(all chain) { all[reviewAt].Review.Receipt = all[firstAt].Switch.Evidence.Approvals[0].Receipt }, reviewAt, "another type"},
 		"a review of oneself": {func(all chain) {
 			all[reviewAt] = operator.review("oncall@example.com", all[reviewAt].BreakGlassID, start)
 		}, reviewAt, "used the break-glass"},

@@ -84,8 +84,8 @@ func (c chart) Image() (template.URL, error) {
 	options.CategoryAxis.Labels = c.labels
 	options.CategoryAxis.LabelCount = len(c.labels)
 	options.CategoryAxis.LabelFontStyle.FontSize = 10
-	const roomForLabels = 1.2
-	options.ValueAxis = []charts.ValueAxisOption{{Show: new(false), Min: new(0.0), Max: new(cmp.Or(c.largest, 1) * roomForLabels)}}
+	const marginForLabels = 1.2
+	options.ValueAxis = []charts.ValueAxisOption{{Show: new(false), Min: new(0.0), Max: new(cmp.Or(c.largest, 1) * marginForLabels)}}
 	for i := range options.SeriesList {
 		options.SeriesList[i].Label = charts.SeriesLabel{Show: new(true), ValueFormatter: c.labelOf}
 	}

@@ -129,7 +129,7 @@ func (c *Collector) addSwitch(evidence *record.Evidence, row records.Row) {
 	}
 	// People can vote while the Pods start. The version then never waits at the gate, and its record has no such time.
 	gate := cmp.Or(evidence.GateTime, evidence.TestTime, row.Time)
-	s.hasVotes = len(evidence.Seats) > 0
+	s.hasVotes = len(evidence.Approvals) > 0
 	s.rules = c.rulesOf(evidence, gate)
 	if !evidence.RequestTime.IsZero() {
 		s.leadTime = new(between(evidence.RequestTime, row.Time))
@@ -147,13 +147,13 @@ func (c *Collector) rulesOf(evidence *record.Evidence, gate time.Time) map[strin
 			c.notePersonalRule(policy.Name+"/"+rule.Name, rule.Users, rule.Groups)
 		}
 	}
-	for _, seat := range evidence.Seats {
-		use := rules[seat.Rule]
-		wait := between(gate, seat.Time)
+	for _, counted := range evidence.Approvals {
+		use := rules[counted.Rule]
+		wait := between(gate, counted.Time)
 		if evidence.BreakGlass == nil && (use.wait == nil || wait > *use.wait) {
 			use.wait = &wait
 		}
-		rules[seat.Rule] = use
+		rules[counted.Rule] = use
 	}
 	return rules
 }
@@ -167,8 +167,8 @@ func (c *Collector) rulesOf(evidence *record.Evidence, gate time.Time) map[strin
 // The result is nil if Pods started after the approval, and the records cannot tell that from the wait for a window or a precondition.
 func splitLeadTime(evidence *record.Evidence, gate, firstJob, promotion time.Time) *split {
 	approved := gate
-	for _, seat := range evidence.Seats {
-		approved = latest(approved, seat.Time)
+	for _, counted := range evidence.Approvals {
+		approved = latest(approved, counted.Time)
 	}
 	if evidence.BreakGlass != nil {
 		for _, request := range evidence.BreakGlass.Requests() {

@@ -109,7 +109,7 @@ func (r *Report) Print(out io.Writer, format string) error {
 
 // Title names the namespaces and the period.
 func (r *Report) Title() string {
-	where := cmp.Or(r.Scope(), "all namespaces")
+	where := cmp.Or(r.Describe(), "all namespaces")
 	lastDay := r.Before.Add(-time.Second)
 	return fmt.Sprintf("Releases in %s, from %s to %s (UTC)", where, r.From.Format(time.DateOnly), lastDay.Format(time.DateOnly))
 }

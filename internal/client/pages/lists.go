@@ -27,8 +27,8 @@ import (
 // because a Stable Release can also need attention.
 var waitingSelector = fields.OneTermNotEqualSelector("status.waitingReason", "")
 
-// scope is the part of the cluster that a list covers.
-type scope struct {
+// namespaceSelection is the part of the cluster that a list covers.
+type namespaceSelection struct {
 	// Limited is true if the list does not cover the whole cluster.
 	Limited bool
 	// Namespaces are those that a limited list covers.
@@ -41,10 +41,10 @@ type scope struct {
 
 func (v *visit) namespaceFilter() string { return v.r.URL.Query().Get("namespace") }
 
-// findScope returns the whole cluster, or else the known namespaces in which the person may list Releases.
-func (v *visit) findScope(ctx context.Context) (*scope, error) {
+// selectNamespaces returns the whole cluster, or else the known namespaces in which the person may list Releases.
+func (v *visit) selectNamespaces(ctx context.Context) (*namespaceSelection, error) {
 	if name := v.namespaceFilter(); name != "" {
-		return &scope{
+		return &namespaceSelection{
 			Limited:    true,
 			Namespaces: []string{name},
 			Filter:     name,
@@ -54,10 +54,10 @@ func (v *visit) findScope(ctx context.Context) (*scope, error) {
 
 	mayListAll, err := v.session.MayList(ctx)
 	if mayListAll || err != nil {
-		return &scope{sessions: []*session.Session{v.session}}, err
+		return &namespaceSelection{sessions: []*session.Session{v.session}}, err
 	}
 
-	s := &scope{Limited: true}
+	s := &namespaceSelection{Limited: true}
 	for _, name := range v.Namespaces {
 		mayList, err := v.session.In(name).MayList(ctx)
 		if err != nil {
@@ -71,7 +71,7 @@ func (v *visit) findScope(ctx context.Context) (*scope, error) {
 	return s, nil
 }
 
-func (s *scope) listReleases(ctx context.Context, selector fields.Selector) iter.Seq2[*v1alpha2.Release, error] {
+func (s *namespaceSelection) listReleases(ctx context.Context, selector fields.Selector) iter.Seq2[*v1alpha2.Release, error] {
 	return func(yield func(*v1alpha2.Release, error) bool) {
 		for _, in := range s.sessions {
 			for rel, err := range in.Releases(ctx, selector) {
@@ -87,9 +87,9 @@ func (s *scope) listReleases(ctx context.Context, selector fields.Selector) iter
 type row struct {
 	view.Summary
 	Link string
-	// `Seat` is the rule for which the user's approval is needed, or empty.
-	Seat string
-	// Approvable is true if the candidate needs that approval. A review of a break-glass also has a `Seat`.
+	// NeededFor is the rule for which the user's approval is needed, or empty.
+	NeededFor string
+	// Approvable is true if the candidate needs that approval. A review of a break-glass also sets NeededFor.
 	Approvable bool
 }
 
@@ -99,7 +99,7 @@ func (v *visit) rowOf(rel *v1alpha2.Release) row {
 
 // inboxPage is the data of templates/inbox.html.
 type inboxPage struct {
-	Scope *scope
+	Selection *namespaceSelection
 	// Outages are the unavailable Releases, unless their fix waits for the user.
 	Outages []row
 	// WaitingForYou are the Releases that need a vote or a review of the person.
@@ -116,7 +116,7 @@ type inboxPage struct {
 
 func (v *visit) serveInbox(ctx context.Context) (err error) {
 	var page inboxPage
-	if page.Scope, err = v.findScope(ctx); err != nil {
+	if page.Selection, err = v.selectNamespaces(ctx); err != nil {
 		return err
 	}
 
@@ -124,7 +124,7 @@ func (v *visit) serveInbox(ctx context.Context) (err error) {
 	requests, ctx := errgroup.WithContext(ctx)
 	requests.Go(func() error { return v.groupWaitingReleases(ctx, &page) })
 	var total atomic.Int64
-	for _, in := range page.Scope.sessions {
+	for _, in := range page.Selection.sessions {
 		requests.Go(func() error {
 			n, err := in.Count(ctx)
 			total.Add(int64(n))
@@ -149,7 +149,7 @@ func (v *visit) groupWaitingReleases(ctx context.Context, page *inboxPage) error
 	readPolicies := sync.OnceValue(func() error { return v.session.ReadPolicies(ctx, w) })
 	go func() { _ = readPolicies() }() // the loop waits for it before it uses w
 	knownRights := map[string]*view.Person{}
-	for rel, err := range page.Scope.listReleases(ctx, waitingSelector) {
+	for rel, err := range page.Selection.listReleases(ctx, waitingSelector) {
 		if err := cmp.Or(err, readPolicies()); err != nil {
 			return err
 		}
@@ -162,15 +162,15 @@ func (v *visit) groupWaitingReleases(ctx context.Context, page *inboxPage) error
 				return err
 			}
 			you := view.YouOf(w)
-			r.Seat = you.Seat
+			r.NeededFor = you.NeededFor
 			r.Approvable = you.MayApprove
 			if len(you.Reviews) > 0 {
-				r.Seat = "review of a break-glass"
+				r.NeededFor = "review of a break-glass"
 			}
 		}
 
 		switch {
-		case r.Seat != "":
+		case r.NeededFor != "":
 			page.WaitingForYou = append(page.WaitingForYou, r)
 		case r.Health == view.Unavailable:
 			page.Outages = append(page.Outages, r)

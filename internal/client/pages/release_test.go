@@ -51,7 +51,7 @@ func TestPageShowsStepsAndWorkloads(t *testing.T) {
 		t.Fatal(err)
 	}
 	v.w = inbox
-	if err := v.renderPage(http.StatusOK, "inbox", frame{Page: inboxPage{Scope: &scope{}, WaitingForYou: []row{v.rowOf(&w.Release)}}}); err != nil {
+	if err := v.renderPage(http.StatusOK, "inbox", frame{Page: inboxPage{Selection: &namespaceSelection{}, WaitingForYou: []row{v.rowOf(&w.Release)}}}); err != nil {
 		t.Fatal(err)
 	}
 	for page, texts := range map[*httptest.ResponseRecorder][]string{
@@ -89,7 +89,7 @@ func TestPagesShowCommits(t *testing.T) {
 		t.Fatal(err)
 	}
 	v.w = inbox
-	if err := v.renderPage(http.StatusOK, "inbox", frame{Page: inboxPage{Scope: &scope{}, WaitingForYou: []row{v.rowOf(&w.Release)}}}); err != nil {
+	if err := v.renderPage(http.StatusOK, "inbox", frame{Page: inboxPage{Selection: &namespaceSelection{}, WaitingForYou: []row{v.rowOf(&w.Release)}}}); err != nil {
 		t.Fatal(err)
 	}
 	for page, texts := range map[*httptest.ResponseRecorder][]string{

@@ -26,7 +26,7 @@ const rowsInTable = 50
 
 // tablePage is the data of templates/releases.html.
 type tablePage struct {
-	Scope *scope
+	Selection *namespaceSelection
 	// Search and State are what the person chose, or empty.
 	Search string
 	State  view.ListState
@@ -102,7 +102,7 @@ func (v *visit) serveAllReleases(ctx context.Context) (err error) {
 		Search: strings.ToLower(strings.TrimSpace(query.Get("name"))),
 		State:  view.ListState(query.Get("state")),
 	}
-	if page.Scope, err = v.findScope(ctx); err != nil {
+	if page.Selection, err = v.selectNamespaces(ctx); err != nil {
 		return err
 	}
 	rows, err := v.findRows(ctx, &page)
@@ -139,7 +139,7 @@ func (v *visit) serveAllReleases(ctx context.Context) (err error) {
 // findRows returns the Releases whose names match. It also fills in the namespaces of the page.
 func (v *visit) findRows(ctx context.Context, page *tablePage) (rows []tableRow, _ error) {
 	namespaces := sets.New[string]()
-	for rel, err := range page.Scope.listReleases(ctx, nil) {
+	for rel, err := range page.Selection.listReleases(ctx, nil) {
 		if err != nil {
 			return nil, err
 		}

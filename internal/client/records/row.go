@@ -221,14 +221,14 @@ func (row *Row) describeChanges(e *record.Evidence) {
 // describeApproval says who approved a revision and how long that took, or who used break-glass.
 func (row *Row) describeApproval(e *record.Evidence) {
 	var lastVote time.Time
-	for _, seat := range e.Seats {
-		row.Approvers = append(row.Approvers, seat.User)
-		row.addComment(seat.User, seat.Comment)
-		if seat.Time.After(lastVote) {
-			lastVote = seat.Time
+	for _, counted := range e.Approvals {
+		row.Approvers = append(row.Approvers, counted.User)
+		row.addComment(counted.User, counted.Comment)
+		if counted.Time.After(lastVote) {
+			lastVote = counted.Time
 		}
 	}
-	row.Standard = len(e.Reviewed) > 0 && len(e.Seats) == 0
+	row.Standard = len(e.Reviewed) > 0 && len(e.Approvals) == 0
 
 	if request := e.BreakGlass; request != nil {
 		row.Emergency = true
@@ -250,7 +250,7 @@ func describeControl(c *record.Control) string {
 		}
 	case record.ControlKeys:
 		what = "Signing keys"
-	case record.ControlGate:
+	case record.ControlSelfTest:
 		what = "The gate is not verified"
 		if c.Verified {
 			what = "The gate is verified"

@@ -275,17 +275,17 @@ func (b *Batch) prepareVote(ctx context.Context, it *Item, w *view.World, you *v
 		}
 	}
 
-	slot := SlotOf(rel, you.User, receipt.Vote)
+	suffix := SuffixOf(rel, you.User, receipt.Vote)
 	doneMessage := fmt.Sprintf("%s %s candidate %s", you.User, pastTense, it.Versions.Candidate)
 	it.markReady(effect, doneMessage, func(ctx context.Context) error {
-		return it.session.writeVote(ctx, it.Release, slot, value, b.Comment)
+		return it.session.writeVote(ctx, it.Release, suffix, value, b.Comment)
 	})
 	return nil
 }
 
 func (b *Batch) prepareBreakGlass(it *Item, w *view.World, user string) {
-	slot := SlotOf(&w.Release, user, receipt.BreakGlass)
-	request := map[string]any{v1alpha2.BreakGlassPrefix + slot: it.Digest + ";" + b.Comment}
+	suffix := SuffixOf(&w.Release, user, receipt.BreakGlass)
+	request := map[string]any{v1alpha2.BreakGlassPrefix + suffix: it.Digest + ";" + b.Comment}
 	effects := w.Ahead()
 	if w.BreakGlassNeedsTwoPeople(user) {
 		effects = append(effects, "An author is unknown, so two people have to request break-glass")
@@ -406,7 +406,7 @@ func (b *Batch) Send(ctx context.Context) {
 }
 
 // Count returns the number of items in a state.
-func (b *Batch) Count(state view.State) (n int) {
+func (b *Batch) Count(state view.MemberState) (n int) {
 	for _, it := range b.Items {
 		if it.State == state {
 			n++

@@ -73,7 +73,7 @@ func (s *Session) explainMissingRole(err error, verb, resource string) error {
 		user = found[1]
 	}
 	role := roleFor(verb, resource)
-	shortUser := strings.ToLower(approval.SuggestSlot(user, func(string) bool { return false }))
+	shortUser := strings.ToLower(approval.SuggestSuffix(user, func(string) bool { return false }))
 	return fmt.Errorf("you are not allowed to %s %s in namespace %s\n"+
 		"Ask an administrator to run: kubectl create rolebinding %s-%s -n %s --clusterrole=%s --user=%s\nDetails: %w",
 		verb, resource, s.Namespace, shortUser, role, s.Namespace, role, user, err)

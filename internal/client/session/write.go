@@ -30,44 +30,44 @@ import (
 const fieldManager = "kubectl-countersign"
 
 // writeVote writes a vote and its comment. value is a digest, with RejectPrefix for a rejection.
-func (s *Session) writeVote(ctx context.Context, rel *v1alpha2.Release, slot, value, comment string) error {
-	annotations := map[string]any{v1alpha2.VotePrefix + slot: value}
-	if _, hasComment := rel.Annotations[v1alpha2.CommentPrefix+slot]; hasComment {
-		annotations[v1alpha2.CommentPrefix+slot] = nil // it was about an earlier vote
+func (s *Session) writeVote(ctx context.Context, rel *v1alpha2.Release, suffix, value, comment string) error {
+	annotations := map[string]any{v1alpha2.VotePrefix + suffix: value}
+	if _, hasComment := rel.Annotations[v1alpha2.CommentPrefix+suffix]; hasComment {
+		annotations[v1alpha2.CommentPrefix+suffix] = nil // it was about an earlier vote
 	}
 	if comment != "" {
-		annotations[v1alpha2.CommentPrefix+slot] = comment
+		annotations[v1alpha2.CommentPrefix+suffix] = comment
 	}
-	if needsNewReceipt(rel, slot, value) {
+	if needsNewReceipt(rel, suffix, value) {
 		// The API server ignores a change to the same value, so the webhook would not sign the new vote.
-		if err := s.Withdraw(ctx, rel, slot); err != nil {
+		if err := s.Withdraw(ctx, rel, suffix); err != nil {
 			return err
 		}
 	}
-	if comment != "" && rel.Annotations[v1alpha2.CommentPrefix+slot] == comment {
+	if comment != "" && rel.Annotations[v1alpha2.CommentPrefix+suffix] == comment {
 		// The webhook would take the unchanged comment for that of the earlier vote, and remove it.
-		if err := s.Annotate(ctx, rel, map[string]any{v1alpha2.CommentPrefix + slot: nil}); err != nil {
+		if err := s.Annotate(ctx, rel, map[string]any{v1alpha2.CommentPrefix + suffix: nil}); err != nil {
 			return err
 		}
 	}
 	return s.Annotate(ctx, rel, annotations)
 }
 
-// Withdraw removes the vote in a slot.
-func (s *Session) Withdraw(ctx context.Context, rel *v1alpha2.Release, slot string) error {
-	return s.Annotate(ctx, rel, map[string]any{v1alpha2.VotePrefix + slot: nil})
+// Withdraw removes the vote under a key.
+func (s *Session) Withdraw(ctx context.Context, rel *v1alpha2.Release, suffix string) error {
+	return s.Annotate(ctx, rel, map[string]any{v1alpha2.VotePrefix + suffix: nil})
 }
 
-// needsNewReceipt reports whether the slot has the same vote, and the operator does not count it. It is false for
+// needsNewReceipt reports whether the key has the same vote, and the operator does not count it. It is false for
 // a rejection with a valid receipt, because removing a veto for a moment could allow a promotion.
-func needsNewReceipt(rel *v1alpha2.Release, slot, value string) bool {
-	if rel.Annotations[v1alpha2.VotePrefix+slot] != value {
+func needsNewReceipt(rel *v1alpha2.Release, suffix, value string) bool {
+	if rel.Annotations[v1alpha2.VotePrefix+suffix] != value {
 		return false
 	}
 	isRejection := strings.HasPrefix(value, v1alpha2.RejectPrefix)
 	return slices.ContainsFunc(rel.Status.Votes, func(vote v1alpha2.VoteStatus) bool {
 		isVerifiedRejection := isRejection && vote.User != ""
-		return vote.Key == slot && !vote.Counted && !isVerifiedRejection
+		return vote.Key == suffix && !vote.Counted && !isVerifiedRejection
 	})
 }
 
@@ -147,13 +147,13 @@ func noRollbackTargetError(rel *v1alpha2.Release, now time.Time) error {
 	return fmt.Errorf("Release %s has no earlier revision to roll back to\n%s", rel.Name, advice)
 }
 
-// SlotOf returns the slot that the user had before, or a free one with the user's name.
-func SlotOf(rel *v1alpha2.Release, user string, kind receipt.Kind) string {
-	if slot, owns := kind.SlotOf(rel, user); owns {
-		return slot
+// SuffixOf returns the suffix that the user had before, or a free one with the user's name.
+func SuffixOf(rel *v1alpha2.Release, user string, kind receipt.Kind) string {
+	if suffix, owns := kind.SuffixOf(rel, user); owns {
+		return suffix
 	}
-	return approval.SuggestSlot(user, func(slot string) bool {
-		_, taken := rel.Annotations[kind.ReceiptPrefix+slot]
+	return approval.SuggestSuffix(user, func(suffix string) bool {
+		_, taken := rel.Annotations[kind.ReceiptPrefix+suffix]
 		return taken
 	})
 }
@@ -161,7 +161,7 @@ func SlotOf(rel *v1alpha2.Release, user string, kind receipt.Kind) string {
 // ErrNoVote is the error of OwnVote for a user without a vote.
 var ErrNoVote = errors.New("has no vote")
 
-// OwnVote returns the slot that contains the user's vote.
+// OwnVote returns the suffix of the key that contains the user's vote.
 func (s *Session) OwnVote(ctx context.Context, name string) (*v1alpha2.Release, string, error) {
 	rel, err := s.Release(ctx, name)
 	if err != nil {
@@ -171,13 +171,13 @@ func (s *Session) OwnVote(ctx context.Context, name string) (*v1alpha2.Release, 
 	if err != nil {
 		return nil, "", err
 	}
-	slot, owns := receipt.Vote.SlotOf(rel, person.User)
-	_, hasVote := rel.Annotations[v1alpha2.VotePrefix+slot]
+	suffix, owns := receipt.Vote.SuffixOf(rel, person.User)
+	_, hasVote := rel.Annotations[v1alpha2.VotePrefix+suffix]
 	if !owns || !hasVote {
 		return nil, "", fmt.Errorf("%s %w on Release %s\nSee all votes: %s",
 			person.User, ErrNoVote, name, wording.PluginCommand(rel, "explain"))
 	}
-	return rel, slot, nil
+	return rel, suffix, nil
 }
 
 // Annotate sets annotations. A nil value removes one.
@@ -268,5 +268,5 @@ func (s *Session) Review(ctx context.Context, rel *v1alpha2.Release, user, id, v
 	if comment != "" {
 		value += ";" + comment
 	}
-	return s.Annotate(ctx, rel, map[string]any{v1alpha2.ReviewPrefix + SlotOf(rel, user, receipt.BreakGlassReview): value})
+	return s.Annotate(ctx, rel, map[string]any{v1alpha2.ReviewPrefix + SuffixOf(rel, user, receipt.BreakGlassReview): value})
 }

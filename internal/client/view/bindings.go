@@ -18,22 +18,22 @@ var rolesWithoutPrefix = []string{
 }
 
 // checkStaleBindings names the bindings of a renamed ClusterRole. They grant nothing, until any chart creates a role with that name.
-func (c *Checkup) checkStaleBindings(g *Gate) {
-	if slices.Contains(g.HiddenRBAC, "ClusterRoles") {
+func (c *Checkup) checkStaleBindings(installed *Installation) {
+	if slices.Contains(installed.HiddenRBAC, "ClusterRoles") {
 		return
 	}
 	check := func(binding string, ref rbacv1.RoleRef) {
-		exists := slices.ContainsFunc(g.RBAC.ClusterRoles, func(role rbacv1.ClusterRole) bool { return role.Name == ref.Name })
+		exists := slices.ContainsFunc(installed.RBAC.ClusterRoles, func(role rbacv1.ClusterRole) bool { return role.Name == ref.Name })
 		if ref.Kind != "ClusterRole" || exists || !slices.Contains(rolesWithoutPrefix, ref.Name) {
 			return
 		}
 		c.addFinding(GuardBindings, StateWarn, "%s refers to ClusterRole %s, which no longer exists", binding, ref.Name)
 		c.advise("recreate the binding with ClusterRole countersign-"+ref.Name+" (docs/operations/migration.md)", "")
 	}
-	for _, binding := range g.RBAC.ClusterRoleBindings {
+	for _, binding := range installed.RBAC.ClusterRoleBindings {
 		check("ClusterRoleBinding "+binding.Name, binding.RoleRef)
 	}
-	for _, binding := range g.RBAC.RoleBindings {
+	for _, binding := range installed.RBAC.RoleBindings {
 		check("RoleBinding "+binding.Namespace+"/"+binding.Name, binding.RoleRef)
 	}
 }

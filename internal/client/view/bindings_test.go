@@ -11,16 +11,16 @@ import (
 )
 
 func TestDoctorNamesStaleBindings(t *testing.T) {
-	g := &Gate{}
-	g.RBAC.ClusterRoles = []rbacv1.ClusterRole{{ObjectMeta: metav1.ObjectMeta{Name: "auditor"}}} // the cluster's own role
+	installed := &Installation{}
+	installed.RBAC.ClusterRoles = []rbacv1.ClusterRole{{ObjectMeta: metav1.ObjectMeta{Name: "auditor"}}} // the cluster's own role
 	for _, role := range []string{"release-approver", "auditor", "countersign-release-owner", "missing"} {
-		g.RBAC.RoleBindings = append(g.RBAC.RoleBindings, rbacv1.RoleBinding{
+		installed.RBAC.RoleBindings = append(installed.RBAC.RoleBindings, rbacv1.RoleBinding{
 			ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "qa"},
 			RoleRef:    rbacv1.RoleRef{Kind: "ClusterRole", Name: role},
 		})
 	}
 	var c Checkup
-	c.checkStaleBindings(g)
+	c.checkStaleBindings(installed)
 	if len(c.Findings) != 1 {
 		t.Fatalf("got %+v, want one finding", c.Findings)
 	}

@@ -21,8 +21,8 @@ import (
 	"github.com/countersign/countersign/internal/text/wording"
 )
 
-// Gate holds what the user can read about the approval gate.
-type Gate struct {
+// Installation holds what the user can read about the approval gate.
+type Installation struct {
 	// SelfTest has the annotations in which the operator stores the result of its self-test.
 	SelfTest map[string]string
 	// Processes are the Deployments of the operator and its webhook.
@@ -136,22 +136,22 @@ func (c Checkup) Count(state string) (n int) {
 }
 
 // CheckupOf reports the result of the operator's self-test, and the risks that the self-test does not cover.
-func CheckupOf(g *Gate) Checkup {
-	c := Checkup{Namespace: g.Namespace, Exceptions: listExceptions(g), NotExamined: unexamined}
-	c.checkProcesses(g)
-	c.checkSelfTest(g)
-	c.checkNamespaceLabel(g)
-	c.checkPodSecurity(g)
-	c.checkUnmanagedWorkloads(g.Others)
-	for _, compared := range g.Endpoints {
-		c.checkEndpoints(g.Namespace, compared)
+func CheckupOf(installed *Installation) Checkup {
+	c := Checkup{Namespace: installed.Namespace, Exceptions: listExceptions(installed), NotExamined: unexamined}
+	c.checkProcesses(installed)
+	c.checkSelfTest(installed)
+	c.checkNamespaceLabel(installed)
+	c.checkPodSecurity(installed)
+	c.checkUnmanagedWorkloads(installed.Others)
+	for _, compared := range installed.Endpoints {
+		c.checkEndpoints(installed.Namespace, compared)
 	}
-	c.listWarnings(g.Releases)
-	c.checkRecordStore(g.Records)
-	c.checkLogin(g)
-	c.checkGroups(g)
-	c.checkStaleBindings(g)
-	c.Findings = append(c.Findings, examineWays(g)...)
+	c.listWarnings(installed.Releases)
+	c.checkRecordStore(installed.Records)
+	c.checkLogin(installed)
+	c.checkGroups(installed)
+	c.checkStaleBindings(installed)
+	c.Findings = append(c.Findings, examineWays(installed)...)
 	slices.SortStableFunc(c.Findings, func(a, b Finding) int {
 		return slices.Index(worstFirst, a.State) - slices.Index(worstFirst, b.State)
 	})
@@ -179,8 +179,8 @@ func (c *Checkup) listWarnings(releases []v1alpha2.Release) {
 }
 
 // reportIfUnread warns if the user is not allowed to read a guard.
-func (c *Checkup) reportIfUnread(g *Gate, guard string) bool {
-	why, isUnread := g.Unread[guard]
+func (c *Checkup) reportIfUnread(installed *Installation, guard string) bool {
+	why, isUnread := installed.Unread[guard]
 	if isUnread {
 		c.addFinding(guard, StateWarn, "%s", why)
 		c.advise(askForAuditor, "")
@@ -188,18 +188,18 @@ func (c *Checkup) reportIfUnread(g *Gate, guard string) bool {
 	return isUnread
 }
 
-func (c *Checkup) checkProcesses(g *Gate) {
-	if c.reportIfUnread(g, GuardProcesses) {
+func (c *Checkup) checkProcesses(installed *Installation) {
+	if c.reportIfUnread(installed, GuardProcesses) {
 		return
 	}
-	if len(g.Processes) == 0 {
-		c.addFinding(GuardProcesses, StateWarn, "Namespace %s has no Deployments", g.OperatorNamespace)
+	if len(installed.Processes) == 0 {
+		c.addFinding(GuardProcesses, StateWarn, "Namespace %s has no Deployments", installed.OperatorNamespace)
 		c.advise("if the operator runs in another namespace, set --system-namespace", "")
 		return
 	}
 	broken := 0
-	for i := range g.Processes {
-		deployment := &g.Processes[i]
+	for i := range installed.Processes {
+		deployment := &installed.Processes[i]
 		if deployment.Status.AvailableReplicas != 0 || strings.HasSuffix(deployment.Name, "-web") { // the gate works without the web UI
 			continue
 		}
@@ -211,16 +211,16 @@ func (c *Checkup) checkProcesses(g *Gate) {
 		c.advise("find the cause", "kubectl describe deployment "+deployment.Name+" -n "+deployment.Namespace)
 	}
 	if broken == 0 {
-		c.addFinding(GuardProcesses, StatePass, "%s available", wording.Plural(len(g.Processes), "Deployment"))
+		c.addFinding(GuardProcesses, StatePass, "%s available", wording.Plural(len(installed.Processes), "Deployment"))
 	}
 }
 
 // checkSelfTest looks at the Releases first. Their authors can read them, and they also show a failure that
 // keeps the operator from storing its result.
-func (c *Checkup) checkSelfTest(g *Gate) {
+func (c *Checkup) checkSelfTest(installed *Installation) {
 	states := map[string]string{v1alpha2.ReasonGateBroken: StateFail, v1alpha2.ReasonGateNotVerified: StateWarn}
-	for i := range g.Releases {
-		rel := &g.Releases[i]
+	for i := range installed.Releases {
+		rel := &installed.Releases[i]
 		approved := meta.FindStatusCondition(rel.Status.Conditions, v1alpha2.ConditionApproved)
 		if approved != nil && states[approved.Reason] != "" {
 			c.addFinding(GuardSelfTest, states[approved.Reason], "Release %s: %s", rel.Name, approved.Message)
@@ -228,67 +228,68 @@ func (c *Checkup) checkSelfTest(g *Gate) {
 		}
 	}
 
-	if c.reportIfUnread(g, GuardSelfTest) {
+	if c.reportIfUnread(installed, GuardSelfTest) {
 		return
 	}
 	states[v1alpha2.SelfTestPassed] = StatePass
-	state := states[g.SelfTest[v1alpha2.SelfTestAnnotation]]
+	state := states[installed.SelfTest[v1alpha2.SelfTestAnnotation]]
 	if c.operatorIsStopped || state == "" {
 		c.addFinding(GuardSelfTest, StateWarn, "The operator has no current result")
 		c.advise("read its events", "kubectl get events -n "+v1alpha2.ProbeNamespace)
 		return
 	}
-	c.addFinding(GuardSelfTest, state, "%s", g.SelfTest[v1alpha2.SelfTestMessageAnnotation])
+	c.addFinding(GuardSelfTest, state, "%s", installed.SelfTest[v1alpha2.SelfTestMessageAnnotation])
 }
 
 // checkNamespaceLabel reports Releases that the admission policies do not protect.
-func (c *Checkup) checkNamespaceLabel(g *Gate) {
-	if g.Unlabeled && len(g.Releases) > 0 {
-		c.addFinding(GuardNamespace, StateFail, "Namespace %s has Releases, but the operator could not label it", g.Namespace)
-		c.advise("read the operator's log, or add the label", "kubectl label namespace "+g.Namespace+" "+v1alpha2.GovernedLabel+"=true")
+func (c *Checkup) checkNamespaceLabel(installed *Installation) {
+	if installed.Unlabeled && len(installed.Releases) > 0 {
+		c.addFinding(GuardNamespace, StateFail, "Namespace %s has Releases, but the operator could not label it", installed.Namespace)
+		c.advise("read the operator's log, or add the label",
+			"kubectl label namespace "+installed.Namespace+" "+v1alpha2.GovernedLabel+"=true")
 	}
 }
 
 // checkPodSecurity reports the Pod Security level. It matters because the candidate's Pods start before their approval.
-func (c *Checkup) checkPodSecurity(g *Gate) {
-	if level, policy := approval.RequiresPodSecurity(g.Policies); level != "" {
+func (c *Checkup) checkPodSecurity(installed *Installation) {
+	if level, policy := approval.RequiresPodSecurity(installed.Policies); level != "" {
 		c.addFinding(GuardPodSecurity, StatePass, "ApprovalPolicy %s requires level %s for the Pods of Releases", policy, level)
 		return
 	}
-	if c.reportIfUnread(g, GuardPodSecurity) {
+	if c.reportIfUnread(installed, GuardPodSecurity) {
 		return
 	}
-	if g.PodSecurity == "" || g.PodSecurity == "privileged" {
+	if installed.PodSecurity == "" || installed.PodSecurity == "privileged" {
 		c.addFinding(GuardPodSecurity, StateWarn, "Namespace %s does not enforce a Pod Security level, "+
-			"so unapproved Pods can access the files and devices of their nodes", g.Namespace)
+			"so unapproved Pods can access the files and devices of their nodes", installed.Namespace)
 		c.advise("set requirements.podSecurity in an ApprovalPolicy, or enforce a level",
-			"kubectl label namespace "+g.Namespace+" pod-security.kubernetes.io/enforce=restricted")
+			"kubectl label namespace "+installed.Namespace+" pod-security.kubernetes.io/enforce=restricted")
 		return
 	}
-	c.addFinding(GuardPodSecurity, StatePass, "Namespace %s enforces level %s", g.Namespace, g.PodSecurity)
+	c.addFinding(GuardPodSecurity, StatePass, "Namespace %s enforces level %s", installed.Namespace, installed.PodSecurity)
 }
 
 // checkLogin reports whether the user could vote, if a policy names them.
-func (c *Checkup) checkLogin(g *Gate) {
+func (c *Checkup) checkLogin(installed *Installation) {
 	switch {
-	case g.Logins == nil:
+	case installed.Logins == nil:
 		c.addFinding(GuardLogin, StateWarn, "You are not allowed to read which identities can approve")
 		c.advise("ask an administrator to bind ClusterRole countersign-policy-viewer to you", "")
-	case !g.People.IsPerson(g.Person.User): // No warning, because a pipeline could then never pass --strict.
+	case !installed.People.IsPerson(installed.Person.User): // No warning, because a pipeline could then never pass --strict.
 		c.addFinding(GuardLogin, StateInfo, "%s cannot approve, because this cluster counts the name as automation. "+
-			"If you are a person, see docs/security/authentication.md", g.Person.User)
-	case g.Logins.ProvePersonalLogin(g.Person.Extra):
-		c.addFinding(GuardLogin, StatePass, "%s signed in personally and can approve, if a policy allows it", g.Person.User)
+			"If you are a person, see docs/security/authentication.md", installed.Person.User)
+	case installed.Logins.ProvePersonalLogin(installed.Person.Extra):
+		c.addFinding(GuardLogin, StatePass, "%s signed in personally and can approve, if a policy allows it", installed.Person.User)
 	default:
 		c.addFinding(GuardLogin, StateWarn, "%s cannot approve with these credentials, because they lack %s",
-			g.Person.User, g.Logins.DescribeAccepted())
+			installed.Person.User, installed.Logins.DescribeAccepted())
 		c.advise("sign in with your own SSO account or client certificate; see docs/security/authentication.md", "")
 	}
 }
 
 // checkGroups reports each group of a policy that cannot read a revision, or cannot annotate a Release.
-func (c *Checkup) checkGroups(g *Gate) {
-	if g.PoliciesHidden || len(g.HiddenRBAC) > 0 {
+func (c *Checkup) checkGroups(installed *Installation) {
+	if installed.PoliciesHidden || len(installed.HiddenRBAC) > 0 {
 		c.addFinding(GuardGroups, StateWarn, "You cannot see whether the groups of the policies have the permissions to approve")
 		c.advise(askForAuditor, "")
 		return
@@ -300,12 +301,12 @@ func (c *Checkup) checkGroups(g *Gate) {
 		rights.To("get", "", "configmaps"),
 	}
 	var able []string
-	for _, group := range approval.GroupsNamed(g.Policies) {
+	for _, group := range approval.GroupsNamed(installed.Policies) {
 		hasMembers := func(grant rights.Grant) bool {
 			return grant.Subject.Kind == rbacv1.GroupKind && (grant.Subject.Name == group || grant.Subject.Name == "system:authenticated")
 		}
 		isMissing := func(right rights.Right) bool {
-			return !slices.ContainsFunc(g.RBAC.WhoMay(g.Namespace, right), hasMembers)
+			return !slices.ContainsFunc(installed.RBAC.WhoMay(installed.Namespace, right), hasMembers)
 		}
 		i := slices.IndexFunc(needed, isMissing)
 		if i < 0 {
@@ -316,7 +317,7 @@ func (c *Checkup) checkGroups(g *Gate) {
 			group, needed[i].Verbs[0], needed[i].Resources[0])
 		c.advise("bind the approver role", fmt.Sprintf(
 			"kubectl create rolebinding %q -n %s --clusterrole=countersign-release-approver --group=%q",
-			"countersign-release-approver-"+strings.ReplaceAll(group, "/", "-"), g.Namespace, group))
+			"countersign-release-approver-"+strings.ReplaceAll(group, "/", "-"), installed.Namespace, group))
 	}
 	if len(able) > 0 {
 		c.addFinding(GuardGroups, StatePass, "%s can read revisions and annotate Releases", strings.Join(able, ", "))

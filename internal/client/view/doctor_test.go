@@ -17,10 +17,10 @@ import (
 	"github.com/countersign/countersign/internal/client/rights"
 )
 
-// troubledGate has many findings, with names of a given length.
-func troubledGate(nameLength int) *Gate {
+// troubledInstallation has many findings, with names of a given length.
+func troubledInstallation(nameLength int) *Installation {
 	name := strings.Repeat("n", nameLength)
-	return &Gate{
+	return &Installation{
 		Namespace: name, OperatorNamespace: name, Unlabeled: true,
 		Processes: []appsv1.Deployment{{ObjectMeta: metav1.ObjectMeta{Name: OperatorName, Namespace: name}}},
 		Policies: []approval.Policy{{
@@ -38,10 +38,10 @@ func troubledGate(nameLength int) *Gate {
 
 func TestDoctorFitsIn120Columns(t *testing.T) {
 	for nameLength := 1; nameLength <= 253; nameLength += 6 {
-		g := troubledGate(nameLength)
-		g.Releases[0].Status.Warnings = []string{strings.Repeat("größer ", 60) + strings.Repeat("\x1b", 80) + "\n  pass  forged END"}
-		c := CheckupOf(g)
-		c.Findings[0].Grants = []rights.Grant{{Subject: rights.Object{Kind: "Group", Name: g.Namespace}}}
+		installed := troubledInstallation(nameLength)
+		installed.Releases[0].Status.Warnings = []string{strings.Repeat("größer ", 60) + strings.Repeat("\x1b", 80) + "\n  pass  forged END"}
+		c := CheckupOf(installed)
+		c.Findings[0].Grants = []rights.Grant{{Subject: rights.Object{Kind: "Group", Name: installed.Namespace}}}
 		text := c.Text(Style{})
 		for line := range strings.SplitSeq(text, "\n") {
 			if utf8.RuneCountInString(line) > 120 || strings.HasPrefix(line, "  pass  forged") {
@@ -64,12 +64,12 @@ func TestAWrappedCommandStillWorks(t *testing.T) {
 }
 
 func TestEachWarningOfDoctorHasARemedy(t *testing.T) {
-	withoutPermissions := &Gate{
+	withoutPermissions := &Installation{
 		PoliciesHidden: true, HiddenRBAC: []string{"rolebindings"},
 		Unread: map[string]string{GuardProcesses: "x", GuardSelfTest: "x", GuardPodSecurity: "x"},
 	}
-	for _, g := range []*Gate{troubledGate(4), withoutPermissions, {}} {
-		for _, f := range CheckupOf(g).Findings {
+	for _, installed := range []*Installation{troubledInstallation(4), withoutPermissions, {}} {
+		for _, f := range CheckupOf(installed).Findings {
 			needsRemedy := f.State == StateFail || f.State == StateWarn
 			if needsRemedy && f.Remedy == "" {
 				t.Errorf("%+v has no remedy", f)
@@ -79,8 +79,8 @@ func TestEachWarningOfDoctorHasARemedy(t *testing.T) {
 }
 
 func TestDoctorWarnsIfItCannotListRoutes(t *testing.T) {
-	visible := CheckupOf(&Gate{}).Count(StateWarn)
-	if hidden := CheckupOf(&Gate{HiddenRoutes: []string{"ingresses"}}).Count(StateWarn); hidden != visible+1 {
+	visible := CheckupOf(&Installation{}).Count(StateWarn)
+	if hidden := CheckupOf(&Installation{HiddenRoutes: []string{"ingresses"}}).Count(StateWarn); hidden != visible+1 {
 		t.Errorf("doctor has %d warnings, and %d if it can list routes", hidden, visible)
 	}
 }

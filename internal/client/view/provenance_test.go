@@ -109,14 +109,14 @@ func TestBallotKnowsAttestations(t *testing.T) {
 		return YouOf(w)
 	}
 	same := func(*v1alpha2.CandidateStatus) {}
-	if b := ballot("alice@example.com", same); b.Seat != "" || !strings.Contains(b.Why, "Fix the cart") {
+	if b := ballot("alice@example.com", same); b.NeededFor != "" || !strings.Contains(b.Why, "Fix the cart") {
 		t.Errorf("the author gets %+v", b)
 	}
 	for effect, change := range map[string]func(*v1alpha2.CandidateStatus){
 		"Yours is the last approval": same,
 		"needs 1 more approval":      func(c *v1alpha2.CandidateStatus) { c.Provenance[0].Uncut = true },
 	} {
-		if b := ballot("bob@example.com", change); b.Seat == "" || !strings.Contains(b.Effect, effect) {
+		if b := ballot("bob@example.com", change); b.NeededFor == "" || !strings.Contains(b.Effect, effect) {
 			t.Errorf("want %q in %+v", effect, b)
 		}
 	}

@@ -17,7 +17,7 @@ import (
 // only the operator writes.
 func verifiedVotes(rel *v1alpha2.Release) (votes []approval.Vote) {
 	for _, v := range rel.Status.Votes {
-		vote := approval.Vote{Slot: v.Key, User: v.User}
+		vote := approval.Vote{Suffix: v.Key, User: v.User}
 		if v.Time != nil {
 			vote.At = v.Time.Time
 		}

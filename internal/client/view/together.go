@@ -27,24 +27,24 @@ type Member struct {
 	// Diff is nil if there are no changes to review.
 	Diff *Diff
 	// State says whether the decision reaches the Release.
-	State State
+	State MemberState
 	// Says has the effect of the decision, or the reason why it does not reach the Release.
 	Says string
 }
 
-// State says how far a decision has reached one Release.
-type State string
+// MemberState says how far a decision has reached one Release.
+type MemberState string
 
 // The states of a Member.
 const (
 	// StateReady means that nothing is known against the decision.
-	StateReady State = "ready"
+	StateReady MemberState = "ready"
 	// StateSkipped means that the Release needs no write, for example because it already has the vote.
-	StateSkipped State = "skipped"
+	StateSkipped MemberState = "skipped"
 	// StateFailed means that the Release cannot get the decision.
-	StateFailed State = "failed"
+	StateFailed MemberState = "failed"
 	// StateDone means that the API server has stored the decision.
-	StateDone State = "done"
+	StateDone MemberState = "done"
 )
 
 // Label names the Release, for example prod/shop/web. A Member for a whole cluster has only a context.
@@ -58,7 +58,7 @@ type Members []Member
 // Text prints the list.
 func (all Members) Text(style Style) string {
 	p := &page{Style: style}
-	levels := map[State]Level{StateReady: doubtful, StateFailed: bad, StateDone: good}
+	levels := map[MemberState]Level{StateReady: doubtful, StateFailed: bad, StateDone: good}
 	printList(p, "", all, func(m Member) []cell {
 		return newRow(cell{string(m.State), levels[m.State]}, cell{m.Label(), strong}, m.Says)
 	})

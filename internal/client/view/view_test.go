@@ -85,18 +85,18 @@ func TestDoctorPrintsTheResultOfTheSelfTest(t *testing.T) {
 	passed := result(v1alpha2.SelfTestPassed)
 	blocked := v1alpha2.Release{Status: v1alpha2.ReleaseStatus{Conditions: []metav1.Condition{{Type: v1alpha2.ConditionApproved, Reason: v1alpha2.ReasonGateBroken, Message: "no keys"}}}}
 	for name, row := range map[string]struct {
-		gate        Gate
-		state, says string
+		installation Installation
+		state, says  string
 	}{
-		"passed":                  {Gate{SelfTest: passed}, StatePass, "the message"},
-		"failed":                  {Gate{SelfTest: result(v1alpha2.ReasonGateBroken)}, StateFail, "the message"},
-		"no answer":               {Gate{SelfTest: result(v1alpha2.ReasonGateNotVerified)}, StateWarn, "the message"},
-		"no result":               {Gate{}, StateWarn, "no current result"},
-		"no right to read it":     {Gate{Unread: map[string]string{GuardSelfTest: "you may not read it"}}, StateWarn, "you may not read it"},
-		"the operator is stopped": {Gate{SelfTest: passed, Processes: []appsv1.Deployment{{ObjectMeta: metav1.ObjectMeta{Name: OperatorName}}}}, StateWarn, "no current result"},
-		"a Release knows better":  {Gate{SelfTest: passed, Releases: []v1alpha2.Release{blocked}}, StateFail, "no keys"},
+		"passed":                  {Installation{SelfTest: passed}, StatePass, "the message"},
+		"failed":                  {Installation{SelfTest: result(v1alpha2.ReasonGateBroken)}, StateFail, "the message"},
+		"no answer":               {Installation{SelfTest: result(v1alpha2.ReasonGateNotVerified)}, StateWarn, "the message"},
+		"no result":               {Installation{}, StateWarn, "no current result"},
+		"no right to read it":     {Installation{Unread: map[string]string{GuardSelfTest: "you may not read it"}}, StateWarn, "you may not read it"},
+		"the operator is stopped": {Installation{SelfTest: passed, Processes: []appsv1.Deployment{{ObjectMeta: metav1.ObjectMeta{Name: OperatorName}}}}, StateWarn, "no current result"},
+		"a Release knows better":  {Installation{SelfTest: passed, Releases: []v1alpha2.Release{blocked}}, StateFail, "no keys"},
 	} {
-		c := CheckupOf(&row.gate)
+		c := CheckupOf(&row.installation)
 		got := c.Findings[slices.IndexFunc(c.Findings, func(f Finding) bool { return f.Name == GuardSelfTest })]
 		if got.State != row.state || !strings.Contains(got.Says, row.says) {
 			t.Errorf("%s: got %+v; want %s, saying %q", name, got, row.state, row.says)
@@ -105,7 +105,7 @@ func TestDoctorPrintsTheResultOfTheSelfTest(t *testing.T) {
 }
 
 func TestUnreadableGuardIsAWarning(t *testing.T) {
-	c := CheckupOf(&Gate{Unread: map[string]string{GuardProcesses: "you may not read them", GuardSelfTest: "x", GuardPodSecurity: "x"}})
+	c := CheckupOf(&Installation{Unread: map[string]string{GuardProcesses: "you may not read them", GuardSelfTest: "x", GuardPodSecurity: "x"}})
 	if text := c.Text(Style{}); c.Count(StateFail) > 0 || !strings.Contains(text, "warn  operator") || !strings.Contains(text, "you may not read them") {
 		t.Errorf("an unreadable guard must be a warning:\n%s", text)
 	}
@@ -114,7 +114,7 @@ func TestUnreadableGuardIsAWarning(t *testing.T) {
 func TestDoctorAcceptsThePodSecurityOfAPolicy(t *testing.T) {
 	for level, want := range map[string]string{"": StateWarn, "baseline": StatePass} {
 		var c Checkup
-		if c.checkPodSecurity(&Gate{Policies: []approval.Policy{{Name: "prod", PodSecurity: level}}}); c.Findings[0].State != want {
+		if c.checkPodSecurity(&Installation{Policies: []approval.Policy{{Name: "prod", PodSecurity: level}}}); c.Findings[0].State != want {
 			t.Errorf("with the level %q, doctor finds %+v, want %s", level, c.Findings, want)
 		}
 	}
@@ -144,7 +144,7 @@ func TestPure(t *testing.T) {
 	}
 }
 
-// A vote whose role was removed after it was cast does not fill a seat.
+// A vote whose role was removed after it was cast does not fill a required approval.
 func TestExplainAfterRoleWasRemoved(t *testing.T) {
 	digest := "sha256:" + strings.Repeat("c", 64)
 	envelope := envelopeOf(t, receipt.Statement{User: "bob", Permitted: []string{"prod.owner"}})

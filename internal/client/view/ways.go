@@ -50,16 +50,16 @@ var (
 
 // examination collects the ways in which one user could promote or run code in a namespace without an approval.
 type examination struct {
-	*Gate
+	*Installation
 	ways []Finding
 	// administrators may do everything. They would appear under each way, and bury the other subjects.
 	administrators []rights.Grant
 }
 
-func examineWays(g *Gate) []Finding {
-	e := examination{Gate: g, administrators: g.RBAC.WhoMay("", rights.To("*", "*", "*"))}
-	hidden := slices.Concat(g.HiddenRBAC, g.HiddenRoutes)
-	if g.PoliciesHidden {
+func examineWays(installed *Installation) []Finding {
+	e := examination{Installation: installed, administrators: installed.RBAC.WhoMay("", rights.To("*", "*", "*"))}
+	hidden := slices.Concat(installed.HiddenRBAC, installed.HiddenRoutes)
+	if installed.PoliciesHidden {
 		hidden = append(hidden, "ApprovalPolicies")
 	} else {
 		e.examineAuthors()
@@ -168,7 +168,7 @@ func (e *examination) examinePods() {
 		})
 	}
 	for _, policy := range e.Policies {
-		hasExceptions := len(policy.UnmanagedWorkloads.Except) > 0 || e.Now.Before(policy.AdoptionUntil)
+		hasExceptions := len(policy.UnmanagedWorkloads.Except) > 0 || e.Now.Before(policy.GraceUntil)
 		if deniesOthers(policy) && hasExceptions {
 			e.addByRBAC(Finding{
 				Name: "exceptions", Decision: 3,
@@ -291,9 +291,9 @@ func withoutRepeats(grants []rights.Grant) (unique []rights.Grant) {
 }
 
 // listExceptions names the recorded ways to move traffic without an approval. They are part of the design, so they cause no warning.
-func listExceptions(g *Gate) []Finding {
+func listExceptions(installed *Installation) []Finding {
 	var groups []string
-	for _, policy := range g.Policies {
+	for _, policy := range installed.Policies {
 		if policy.BreakGlass != nil {
 			groups = append(groups, policy.BreakGlass.Groups...)
 		}
@@ -302,7 +302,7 @@ func listExceptions(g *Gate) []Finding {
 	breakGlass := "In an emergency, a member of the policies' breakGlass groups" +
 		formatUnlessEmpty(wording.Few(slices.Compact(groups), othersShown), " (%s)") +
 		" can promote a change that they did not write. Another person must review it afterward"
-	if len(groups) == 0 && !g.PoliciesHidden {
+	if len(groups) == 0 && !installed.PoliciesHidden {
 		breakGlass = "Emergency promotions are disabled, because no ApprovalPolicy of this namespace sets breakGlass"
 	}
 	const rollback = "The operator, or a user who can annotate the Release, can restore the previous revision"

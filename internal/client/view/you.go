@@ -28,8 +28,8 @@ type You struct {
 	MayApprove bool `json:"mayApprove"`
 	// Why has the reason if the user cannot approve.
 	Why string `json:"why,omitempty"`
-	// `Seat` is the rule that needs the approval.
-	Seat string `json:"seat,omitempty"`
+	// NeededFor is the rule that needs the approval.
+	NeededFor string `json:"seat,omitempty"`
 	// ValidFor says how long the approval would count.
 	ValidFor string `json:"validFor,omitempty"`
 	// Effect says what would follow the approval.
@@ -157,17 +157,17 @@ func (w *World) predictVote(you *You, policies []approval.Policy) {
 	case you.Unsure && candidate.VetoTime != nil:
 		you.Why = "This candidate was rejected, so no approval can promote it"
 	case you.Unsure && approvals != nil:
-		you.Seat = "a missing approval"
+		you.NeededFor = "a missing approval"
 		you.ValidFor = "the time that the policy allows"
 		you.Effect = "Your approval counts if a policy names you"
 	case withApproval.Filled <= current.Filled:
 		you.Why = "Your approval is not needed, because others have given each approval that you can give"
 	default:
-		you.Seat = cmp.Or(ownApproval.Rule, "an additional approver")
+		you.NeededFor = cmp.Or(ownApproval.Rule, "an additional approver")
 		you.ValidFor = wording.Duration(approval.ShortestValidity(policies))
 		you.Effect = w.describeEffect(withApproval)
 	}
-	you.MayApprove = you.Seat != ""
+	you.MayApprove = you.NeededFor != ""
 }
 
 // approvalSubject returns the candidate as the status stores it.
@@ -224,7 +224,7 @@ func CandidateVotes(rel *v1alpha2.Release) (all []Vote) {
 		return nil
 	}
 	for _, key := range slices.Sorted(maps.Keys(rel.Annotations)) {
-		slot, isVote := strings.CutPrefix(key, v1alpha2.VotePrefix)
+		suffix, isVote := strings.CutPrefix(key, v1alpha2.VotePrefix)
 		decision, votedDigest, err := approval.ParseVote(rel.Annotations[key])
 		if !isVote || err != nil {
 			continue
@@ -234,17 +234,17 @@ func CandidateVotes(rel *v1alpha2.Release) (all []Vote) {
 		}
 
 		// The status can still describe an earlier vote in the same slot.
-		vote := v1alpha2.VoteStatus{Key: slot, Decision: string(decision)}
+		vote := v1alpha2.VoteStatus{Key: suffix, Decision: string(decision)}
 		for _, seen := range rel.Status.Votes {
-			if seen.Key != slot || seen.Decision != vote.Decision {
+			if seen.Key != suffix || seen.Decision != vote.Decision {
 				continue
 			}
 			if seen.Counted || !seen.Time.Before(&candidate.StartTime) {
 				vote = seen
 			}
 		}
-		vote.User, _ = receipt.Owner(rel.Annotations[v1alpha2.ReceiptPrefix+slot])
-		all = append(all, Vote{vote, rel.Annotations[v1alpha2.CommentPrefix+slot]})
+		vote.User, _ = receipt.Owner(rel.Annotations[v1alpha2.ReceiptPrefix+suffix])
+		all = append(all, Vote{vote, rel.Annotations[v1alpha2.CommentPrefix+suffix]})
 	}
 	return all
 }

@@ -29,8 +29,8 @@ import (
 // SelectorLimit is how many labels of a selector the status can hold.
 const SelectorLimit = 64
 
-// State is what the operator knows about the adopted Pods.
-type State struct {
+// Deployments are those that ran before the Release, with what the operator knows about their Pods.
+type Deployments struct {
 	in         *world.World
 	isPromoted bool
 
@@ -52,17 +52,17 @@ type Promoted struct {
 	IsSwitching bool
 }
 
-// planner computes the next State, and adds its writes to out.
+// planner computes the next Deployments, and adds its writes to out.
 type planner struct {
-	State
+	Deployments
 	Promoted
 	out *effect.Output
 }
 
 // FromStatus returns the recorded state. active is nil before the first promotion.
-func FromStatus(in *world.World, active *v1alpha2.ActiveStatus) State {
+func FromStatus(in *world.World, active *v1alpha2.ActiveStatus) Deployments {
 	status := &in.Release.Status
-	s := State{in: in, isPromoted: active != nil, Status: status.Adopted.DeepCopy(), InitialDigest: status.AdoptedDigest}
+	s := Deployments{in: in, isPromoted: active != nil, Status: status.Adopted.DeepCopy(), InitialDigest: status.AdoptedDigest}
 	if status.Active == nil && status.Adopted != nil && status.Adopted.RevisionHash != "" {
 		s.firstRollbackTarget = in.StoredRevision(status.AdoptedDigest)
 	}
@@ -70,17 +70,17 @@ func FromStatus(in *world.World, active *v1alpha2.ActiveStatus) State {
 }
 
 // FillStatus sets the fields of the status that this package owns.
-func (s *State) FillStatus(status *v1alpha2.ReleaseStatus) {
+func (s *Deployments) FillStatus(status *v1alpha2.ReleaseStatus) {
 	status.Adopted = s.Status
 	status.AdoptedDigest = s.InitialDigest
 }
 
 // Track records the adopted Pods, and keeps their revision stored until the first promotion.
-func Track(in *world.World, out *effect.Output, promoted Promoted) State {
-	p := planner{State: FromStatus(in, promoted.Active), Promoted: promoted, out: out}
+func Track(in *world.World, out *effect.Output, promoted Promoted) Deployments {
+	p := planner{Deployments: FromStatus(in, promoted.Active), Promoted: promoted, out: out}
 	p.updateStatus()
 	p.syncInitialRevision()
-	return p.State
+	return p.Deployments
 }
 
 // updateStatus sets status.adopted while a blue/green source may have Pods of its own. Until the first promotion of its workload, that
@@ -167,7 +167,7 @@ func (p *planner) servicesOf(source *world.Source, known []v1alpha2.AdoptedServi
 }
 
 // ServingDeployments names the sources whose adopted Pods serve traffic before the first promotion.
-func (s *State) ServingDeployments() (names []string) {
+func (s *Deployments) ServingDeployments() (names []string) {
 	if s.isPromoted || s.Status == nil {
 		return nil
 	}
@@ -180,4 +180,4 @@ func (s *State) ServingDeployments() (names []string) {
 }
 
 // Serves reports whether adopted Pods still serve the traffic of the Release.
-func (s *State) Serves() bool { return len(s.ServingDeployments()) > 0 }
+func (s *Deployments) Serves() bool { return len(s.ServingDeployments()) > 0 }

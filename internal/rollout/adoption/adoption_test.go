@@ -16,8 +16,8 @@ import (
 	"github.com/countersign/countersign/internal/rollout/adoption"
 	"github.com/countersign/countersign/internal/rollout/candidate"
 	"github.com/countersign/countersign/internal/rollout/colors"
-	. "github.com/countersign/countersign/internal/rollout/internal/stagetest"
-	"github.com/countersign/countersign/internal/rollout/internal/stagetest/promotedtest"
+	. "github.com/countersign/countersign/internal/rollout/stagetest"
+	"github.com/countersign/countersign/internal/rollout/stagetest/promotedtest"
 	"github.com/countersign/countersign/internal/rollout/standby"
 	"github.com/countersign/countersign/internal/rollout/world"
 )

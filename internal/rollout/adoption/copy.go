@@ -16,13 +16,13 @@ import (
 
 // needsCopy reports whether the adopted Pods serve, and run another revision than the candidate. If one of their workloads is down, no
 // rollback could switch to them.
-func (s *State) needsCopy() bool {
+func (s *Deployments) needsCopy() bool {
 	isDown := func(source *world.Source) bool { return source.Adopted.Replicas > 0 && source.Adopted.Ready == 0 }
 	return s.Serves() && s.firstRollbackTarget != nil && !slices.ContainsFunc(s.in.BlueGreenSources(), isDown)
 }
 
 // workloadsOfCopy returns the workloads of the revision that the copy runs, or nil.
-func (s *State) workloadsOfCopy() []v1alpha2.Workload {
+func (s *Deployments) workloadsOfCopy() []v1alpha2.Workload {
 	if s.firstRollbackTarget == nil {
 		return nil
 	}
@@ -45,7 +45,9 @@ const (
 // ClaimCopy runs a copy of the adopted Pods in the color that the first candidate does not use. The first promotion is rolled back
 // to this copy, and not to the adopted Deployment. Any user can start a Pod with the labels that the Services selected
 // before, but only the operator writes the labels of a color. The claim has no Replicas if the color stays as it is.
-func ClaimCopy(s State, out *effect.Output, color v1alpha2.Color, allowance Allowance, isUnapproved bool) (State, colors.Claim) {
+func ClaimCopy(
+	s Deployments, out *effect.Output, color v1alpha2.Color, allowance Allowance, isUnapproved bool,
+) (Deployments, colors.Claim) {
 	claim := colors.Claim{Role: colors.AdoptedCopy, Color: color, Because: "the copy of the adopted Pods needs a different replica count"}
 	occupants := s.in.InColors(color)
 	hasPods := occupants.Any(func(d *world.Instance) bool { return d.IsManaged() && d.Replicas > 0 })
@@ -62,7 +64,7 @@ func ClaimCopy(s State, out *effect.Output, color v1alpha2.Color, allowance Allo
 	return s, claim
 }
 
-func deployCopy(s State, out *effect.Output, claim colors.Claim, allowance Allowance) (State, colors.Claim) {
+func deployCopy(s Deployments, out *effect.Output, claim colors.Claim, allowance Allowance) (Deployments, colors.Claim) {
 	environment := s.in.EnvironmentFor(s.workloadsOfCopy(), claim.Color)
 	obstacle := colors.Prepare(s.in, out, environment, s.firstRollbackTarget.Config)
 	if obstacle == colors.Foreign {
@@ -92,7 +94,7 @@ func deployCopy(s State, out *effect.Output, claim colors.Claim, allowance Allow
 
 // DeploymentWithoutImages names a source whose adopted Pods have yet to show which images their tags stand for, or is empty. Approvals
 // cover these images, so the candidate waits.
-func (s *State) DeploymentWithoutImages() string {
+func (s *Deployments) DeploymentWithoutImages() string {
 	if !s.needsCopy() || len(s.firstRollbackTarget.Images) > 0 {
 		return ""
 	}
@@ -106,13 +108,13 @@ func (s *State) DeploymentWithoutImages() string {
 
 // WaitsForCopy reports whether the copy of the adopted Deployment in a color cannot take traffic yet. It is
 // false when that Deployment has no ready Pod: then a promotion loses nothing that a rollback could restore.
-func (s *State) WaitsForCopy(color v1alpha2.Color) bool {
+func (s *Deployments) WaitsForCopy(color v1alpha2.Color) bool {
 	hasTargetWithoutPods := !s.in.HasColors() && s.firstRollbackTarget != nil
 	return (s.needsCopy() || hasTargetWithoutPods) && !s.copyIsReady(color)
 }
 
 // copyIsReady reports whether the initial revision is stored, and a color runs all its Pods and no others.
-func (s *State) copyIsReady(color v1alpha2.Color) bool {
+func (s *Deployments) copyIsReady(color v1alpha2.Color) bool {
 	if s.firstRollbackTarget == nil || s.InitialDigest != s.firstRollbackTarget.Digest {
 		return false
 	}
@@ -125,7 +127,7 @@ func (s *State) copyIsReady(color v1alpha2.Color) bool {
 }
 
 // CopyAsPrevious returns the revision to which the first promotion can be rolled back. It is nil without a ready copy.
-func (s *State) CopyAsPrevious(color v1alpha2.Color) *v1alpha2.PreviousStatus {
+func (s *Deployments) CopyAsPrevious(color v1alpha2.Color) *v1alpha2.PreviousStatus {
 	if !s.copyIsReady(color) {
 		return nil
 	}

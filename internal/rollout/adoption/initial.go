@@ -22,7 +22,7 @@ import (
 // an approval that showed it.
 
 // FirstRollbackTarget returns the revision that the approval of the first candidate makes its rollback target, or nil.
-func (s *State) FirstRollbackTarget() *revision.Revision {
+func (s *Deployments) FirstRollbackTarget() *revision.Revision {
 	if s.firstRollbackTarget == nil {
 		return nil
 	}

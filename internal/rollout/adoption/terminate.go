@@ -23,11 +23,11 @@ const arrivesWithin = time.Minute
 //
 // Helm creates a new Deployment before it writes the Release, and Kubernetes starts its Pods immediately. These Pods belong to
 // the change that waits for approval, so they terminate too.
-func TerminatePods(s State, out *effect.Output, promoted Promoted, hasTakenOver func(*v1alpha2.Workload) bool) State {
+func TerminatePods(s Deployments, out *effect.Output, promoted Promoted, hasTakenOver func(*v1alpha2.Workload) bool) Deployments {
 	if promoted.IsSwitching {
 		return s
 	}
-	p := planner{State: s, Promoted: promoted, out: out}
+	p := planner{Deployments: s, Promoted: promoted, out: out}
 	for i := range p.in.Sources {
 		source := &p.in.Sources[i]
 		hasReplicaSets := len(source.ReplicaSets) > 0
@@ -55,7 +55,7 @@ func TerminatePods(s State, out *effect.Output, promoted Promoted, hasTakenOver 
 				fmt.Sprintf("Deployment %s runs no Pods any more. It stays paused, and only has the template of the Release", source.Name))
 		}
 	}
-	return p.State
+	return p.Deployments
 }
 
 // forget removes a Deployment and its Services from the status.

@@ -19,7 +19,7 @@ import (
 
 // Package authors has the rules of authorship. This file collects their input, and stores their results.
 
-func (c *State) writes() authors.Writes {
+func (c *Candidate) writes() authors.Writes {
 	return authors.Writes{
 		Spec:     c.writtenSpec(),
 		Objects:  c.writtenObjects(),
@@ -33,7 +33,7 @@ func (c *State) writes() authors.Writes {
 	}
 }
 
-func (c *State) writtenSpec() authors.Spec {
+func (c *Candidate) writtenSpec() authors.Spec {
 	return authors.Spec{
 		Release:    c.in.Release.Name,
 		Hash:       c.in.SpecHash,
@@ -44,7 +44,7 @@ func (c *State) writtenSpec() authors.Spec {
 	}
 }
 
-func (c *State) writtenObjects() authors.Objects {
+func (c *Candidate) writtenObjects() authors.Objects {
 	active := c.promoted.Active
 	sources := c.in.SourceVersions()
 	adopted := cmp.Or(c.Adoption.FirstRollbackTarget(), &revision.Revision{})
@@ -75,7 +75,7 @@ func (c *State) writtenObjects() authors.Objects {
 
 // changedSources returns the sources and hook Jobs whose content the active revision does not run. An adopted revision lists the first
 // candidate's hooks, so that a second apply of it has the same hash. It has never run them, so they keep their authors.
-func (c *State) changedSources() []authors.ChangedObject {
+func (c *Candidate) changedSources() []authors.ChangedObject {
 	active := c.promoted.Active
 	if stored := c.in.StoredRevision(cmp.Or(active, &v1alpha2.ActiveStatus{}).Digest); stored != nil && stored.Number == 0 {
 		active = new(*active)
@@ -88,7 +88,7 @@ func (c *State) changedSources() []authors.ChangedObject {
 }
 
 // deletedSources returns the sources of optional workloads that the active revision has, and that no longer exist.
-func (c *State) deletedSources() (deleted []authors.ChangedObject) {
+func (c *Candidate) deletedSources() (deleted []authors.ChangedObject) {
 	active := cmp.Or(c.promoted.Active, &v1alpha2.ActiveStatus{})
 	for _, absent := range c.in.Spec.Absent {
 		running := world.Find(active.Sources, func(s *v1alpha2.Source) bool { return s.ConfigRef == absent.SourceRef() })
@@ -100,7 +100,7 @@ func (c *State) deletedSources() (deleted []authors.ChangedObject) {
 	return deleted
 }
 
-func (c *State) optionalSources() (refs []v1alpha2.ConfigRef) {
+func (c *Candidate) optionalSources() (refs []v1alpha2.ConfigRef) {
 	for _, workload := range c.in.Spec.Workloads {
 		if workload.Optional {
 			refs = append(refs, workload.SourceRef())
@@ -111,7 +111,7 @@ func (c *State) optionalSources() (refs []v1alpha2.ConfigRef) {
 
 // deleters returns who deleted the source of each absent workload. Only the object that the operator saw last counts. For example, dana
 // deletes a Deployment and creates it again. If mallory then deletes it while the webhook is down, dana's receipt must not explain that.
-func (c *State) deleters() map[v1alpha2.ConfigRef]authors.Writers {
+func (c *Candidate) deleters() map[v1alpha2.ConfigRef]authors.Writers {
 	all := map[v1alpha2.ConfigRef]authors.Writers{}
 	for _, absent := range c.in.Spec.Absent {
 		names := c.in.Deleters[c.sourceUIDs[sourceKey(absent.SourceRef())]]
@@ -121,7 +121,7 @@ func (c *State) deleters() map[v1alpha2.ConfigRef]authors.Writers {
 }
 
 // nextSourceUIDs returns the next status.sourceUIDs.
-func (c *State) nextSourceUIDs() map[string]string {
+func (c *Candidate) nextSourceUIDs() map[string]string {
 	uids := map[string]string{}
 	for _, workload := range c.in.Release.References() {
 		key := sourceKey(workload.SourceRef())
@@ -139,7 +139,7 @@ func sourceKey(ref v1alpha2.ConfigRef) string { return string(ref.Kind) + "/" + 
 
 // servicesRemovedFromRelease returns the protected Services that an edit of the Release has removed. The Services of an absent
 // workload are still listed, and their author is the user who deleted that workload.
-func (c *State) servicesRemovedFromRelease() []string {
+func (c *Candidate) servicesRemovedFromRelease() []string {
 	return slices.DeleteFunc(c.in.UnlistedServices(c.promoted.Active), func(name string) bool {
 		return v1alpha2.HasService(c.in.Release.Spec.Services, name)
 	})
@@ -147,7 +147,7 @@ func (c *State) servicesRemovedFromRelease() []string {
 
 // servicesOfEarlierDeletions returns the protected Services of absent workloads that the active revision lacks too. If a deletion
 // restores the previous revision, it is a rollback, and has no candidate. The next candidate then ends the protection.
-func (c *State) servicesOfEarlierDeletions() (services []v1alpha2.UnlistedService) {
+func (c *Candidate) servicesOfEarlierDeletions() (services []v1alpha2.UnlistedService) {
 	active := c.promoted.Active
 	for _, name := range c.in.UnlistedServices(active) {
 		isItsWorkload := func(deleted authors.ChangedObject) bool {
@@ -161,7 +161,7 @@ func (c *State) servicesOfEarlierDeletions() (services []v1alpha2.UnlistedServic
 }
 
 // deletersOfDeployments returns who deleted the absent Deployments, or nil if one of them is unknown.
-func (c *State) deletersOfDeployments() (names []string) {
+func (c *Candidate) deletersOfDeployments() (names []string) {
 	for ref, deleters := range c.deleters() {
 		if ref.Kind != v1alpha2.Deployment {
 			continue
@@ -176,7 +176,7 @@ func (c *State) deletersOfDeployments() (names []string) {
 
 // lostRoutes returns the listed Services that have left the candidate, although their workload has not. While a Deployment is absent,
 // that happens to each Service that is deleted or selects no workload.
-func (c *State) lostRoutes() (services []string) {
+func (c *Candidate) lostRoutes() (services []string) {
 	for _, route := range cmp.Or(c.Status, &v1alpha2.CandidateStatus{}).Routes {
 		isListed := v1alpha2.HasService(c.in.Release.Spec.Services, route.Service)
 		isInRevision := v1alpha2.HasService(c.in.Spec.Written.Services, route.Service)
@@ -188,7 +188,7 @@ func (c *State) lostRoutes() (services []string) {
 }
 
 // Baseline is what the changes of a revision are relative to.
-func (c *State) Baseline() authors.Baseline {
+func (c *Candidate) Baseline() authors.Baseline {
 	base := authors.Baseline{Settings: c.in.Settings}
 	if c.promoted.Active != nil {
 		base.Active = c.in.ContentOf(&c.promoted.Active.RevisionStatus)
@@ -197,17 +197,17 @@ func (c *State) Baseline() authors.Baseline {
 }
 
 // addAuthorsOfSpec updates the current candidate, or the one that replaces it.
-func (c *State) addAuthorsOfSpec(cand *v1alpha2.CandidateStatus) {
+func (c *Candidate) addAuthorsOfSpec(cand *v1alpha2.CandidateStatus) {
 	authors.Of(cand).WithSpec(c.writtenSpec(), c.promoted.Active, c.Status).StoreIn(cand)
 }
 
 // addAuthorsOfObjects takes the objects of the candidate that this decision replaces, if any.
-func (c *State) addAuthorsOfObjects(replaced ...v1alpha2.ConfigSnapshot) {
+func (c *Candidate) addAuthorsOfObjects(replaced ...v1alpha2.ConfigSnapshot) {
 	authors.Next(authors.Of(c.Status), c.writes(), replaced).StoreIn(c.Status)
 }
 
 // addAuthorsOfEarlierChanges needs the sealed content, because the active revision also has what admission controllers have added.
-func (c *State) addAuthorsOfEarlierChanges(content *revision.Revision) {
+func (c *Candidate) addAuthorsOfEarlierChanges(content *revision.Revision) {
 	if len(c.earlierChanges) == 0 {
 		return
 	}
@@ -216,7 +216,7 @@ func (c *State) addAuthorsOfEarlierChanges(content *revision.Revision) {
 }
 
 // attributeChanges stores who wrote each field of a new candidate. replaced is the candidate before it, or nil.
-func (c *State) attributeChanges(replaced *v1alpha2.CandidateStatus) {
+func (c *Candidate) attributeChanges(replaced *v1alpha2.CandidateStatus) {
 	content := c.in.NewestRevision()
 	content.SecretKeys = c.in.SecretKeysOf(content.Config)
 	attribution := authors.Attribute(content, c.Baseline(), replaced, c.writes())
@@ -226,12 +226,12 @@ func (c *State) attributeChanges(replaced *v1alpha2.CandidateStatus) {
 }
 
 // HasChangeOfUnknownAuthor reports whether a difference between the candidate and the active revision has an unknown author.
-func (c *State) HasChangeOfUnknownAuthor() bool {
+func (c *Candidate) HasChangeOfUnknownAuthor() bool {
 	return c.Status.RepeatsUnknownChange || authors.Changes(c.Status.Changes).HasUnknownAuthor()
 }
 
 // withdrawCandidate ends a candidate because the spec is that of the active revision again.
-func (c *State) withdrawCandidate() {
+func (c *Candidate) withdrawCandidate() {
 	if c.Status != nil {
 		c.earlierChanges = c.earlierChanges.With(c.Status.Changes...)
 	}
@@ -240,7 +240,7 @@ func (c *State) withdrawCandidate() {
 
 // forgetChangesIfActive ends the authorship of the candidate's changes if a switch has made them active. That is also the case for the
 // candidate of a person who has applied the previous revision.
-func (c *State) forgetChangesIfActive() {
+func (c *Candidate) forgetChangesIfActive() {
 	active := c.promoted.Active
 	if c.Status != nil && active != nil && c.Status.RevisionHash == active.RevisionHash {
 		changes := authors.Changes(c.Status.Changes)
@@ -250,7 +250,7 @@ func (c *State) forgetChangesIfActive() {
 }
 
 // rememberRolledBackChange stores what a revision had changed, when a rollback has replaced it.
-func (c *State) rememberRolledBackChange(failed *v1alpha2.ActiveStatus) {
+func (c *Candidate) rememberRolledBackChange(failed *v1alpha2.ActiveStatus) {
 	var fields []string
 	if content := c.in.ContentOf(&failed.RevisionStatus); content != nil {
 		fields = c.Baseline().ChangedFields(content)
@@ -261,7 +261,7 @@ func (c *State) rememberRolledBackChange(failed *v1alpha2.ActiveStatus) {
 // An application that is older than its policy has an unknown author, and the policy can reject unknown authors. So its owner
 // can list the namespace in spec.adoptions. excuseAdoptedWorkloads marks a first candidate during that time.
 // Package approval then asks for one more approval instead. Approvers see each template that no Pod runs as new.
-func (c *State) excuseAdoptedWorkloads() {
+func (c *Candidate) excuseAdoptedWorkloads() {
 	if c.Status == nil {
 		return
 	}

@@ -41,8 +41,8 @@ import (
 	"github.com/countersign/countersign/internal/text/wording"
 )
 
-// State is the state of the newest revision of the spec, until it is promoted.
-type State struct {
+// Candidate is the state of the newest revision of the spec, until it is promoted.
+type Candidate struct {
 	// in is the input of the decision: the Release, its objects and the time. For example, in.RevisionHash is the revision hash
 	// that the spec has now, and in.NewestEnvironment(color) has its Deployments in a color with their Pods.
 	in *world.World
@@ -50,10 +50,10 @@ type State struct {
 	out effect.Output
 
 	// These are the results of the earlier stages. Adoption also has the copy of the adopted Pods, which starts with the candidate.
-	traffic  traffic.State
+	traffic  traffic.Services
 	promoted promoted.Revisions
 	inPlace  []v1alpha2.InPlaceStatus
-	Adoption adoption.State
+	Adoption adoption.Deployments
 
 	// Status is the next status.candidate. It is nil if there is no candidate.
 	Status *v1alpha2.CandidateStatus
@@ -103,9 +103,9 @@ type State struct {
 }
 
 // FromStatus returns the state that the status has stored. It decides nothing.
-func FromStatus(in *world.World, services traffic.State, revisions promoted.Revisions) State {
+func FromStatus(in *world.World, services traffic.Services, revisions promoted.Revisions) Candidate {
 	stored := &in.Release.Status
-	c := State{
+	c := Candidate{
 		in:               in,
 		out:              effect.NewOutput(in),
 		traffic:          services,
@@ -127,7 +127,7 @@ func FromStatus(in *world.World, services traffic.State, revisions promoted.Revi
 
 // FollowSwitch only takes note of what has already happened: a promotion, a rollback, or the end of a pre-promotion Job.
 // It starts nothing, so it is also right for a Release that is being deleted.
-func FollowSwitch(in *world.World, services traffic.State, revisions promoted.Revisions) State {
+func FollowSwitch(in *world.World, services traffic.Services, revisions promoted.Revisions) Candidate {
 	c := FromStatus(in, services, revisions)
 	c.followCompletedSwitch()
 	c.readJobResults()
@@ -137,9 +137,9 @@ func FollowSwitch(in *world.World, services traffic.State, revisions promoted.Re
 // Advance makes the newest revision of the spec the candidate, and deploys it. faults are the problems that a user has
 // to fix in the Release. With a fault, the candidate gets no digest and is not deployed.
 func Advance(
-	in *world.World, faults []*effect.Wait, services traffic.State, revisions promoted.Revisions, adopted adoption.State,
-	inPlace inplace.State,
-) State {
+	in *world.World, faults []*effect.Wait, services traffic.Services, revisions promoted.Revisions, adopted adoption.Deployments,
+	inPlace inplace.Workloads,
+) Candidate {
 	// 1. Which revision is the candidate? A completed switch comes first. Otherwise, the revision that was just
 	// rolled back would look like a new one, because the spec still has it.
 	c := FollowSwitch(in, services, revisions)
@@ -194,7 +194,7 @@ type Permits struct {
 
 // Proceed does what the gate permits. The pre-promotion Jobs come before the Pods, because the first one restarts the
 // checks and the deadline of the candidate.
-func Proceed(c State, permits Permits) State {
+func Proceed(c Candidate, permits Permits) Candidate {
 	c.copyBeforeChange()
 	c.reportIgnoredRequests(permits.IgnoredRequests)
 	c.runJobsIfPermitted(permits.RunJobs)
@@ -206,19 +206,19 @@ func Proceed(c State, permits Permits) State {
 	return c
 }
 
-// copyBeforeChange copies the fields that the stage changes in place. A State is passed by value, and a change
+// copyBeforeChange copies the fields that the stage changes in place. A Candidate is passed by value, and a change
 // must not show in the value of the caller, or in the World.
-func (c *State) copyBeforeChange() {
+func (c *Candidate) copyBeforeChange() {
 	c.Status = c.Status.DeepCopy()
 	c.Checks = slices.Clone(c.Checks)
 	c.PrePromotionJobs = slices.Clone(c.PrePromotionJobs)
 }
 
 // Output returns the writes, events and faults that this stage has decided so far.
-func (c *State) Output() effect.Output { return c.out }
+func (c *Candidate) Output() effect.Output { return c.out }
 
 // FillStatus sets the fields of the status that this stage owns.
-func (c *State) FillStatus(status *v1alpha2.ReleaseStatus) {
+func (c *Candidate) FillStatus(status *v1alpha2.ReleaseStatus) {
 	status.Candidate = c.Status
 	status.RevisionNumber = c.revisionNumber
 	status.RolledBack = c.RolledBack
@@ -232,7 +232,7 @@ func (c *State) FillStatus(status *v1alpha2.ReleaseStatus) {
 
 // usedHooks returns the next status.usedHooks. New hooks count as used only when a revision of the status has them. A spec with a
 // missing ConfigMap makes no candidate, for example. Its hooks must still be new after people have fixed that.
-func (c *State) usedHooks() string {
+func (c *Candidate) usedHooks() string {
 	isCandidate := c.Status != nil && c.Status.RevisionHash == c.in.RevisionHash
 	isActive := c.promoted.Active != nil && c.promoted.Active.RevisionHash == c.in.RevisionHash
 	if isCandidate || isActive {
@@ -242,19 +242,19 @@ func (c *State) usedHooks() string {
 }
 
 // IdleColor is the color for the next candidate. If a revision is active, that is the other color.
-func (c *State) IdleColor() v1alpha2.Color { return c.in.IdleColor(c.promoted.Active, c.Status) }
+func (c *Candidate) IdleColor() v1alpha2.Color { return c.in.IdleColor(c.promoted.Active, c.Status) }
 
 // environment returns the Deployments in the candidate's color. They may not exist yet, or still run another revision.
 // IsDeployed tells whether they run the candidate.
-func (c *State) environment() world.Environment { return c.in.NewestEnvironment(c.Status.Color) }
+func (c *Candidate) environment() world.Environment { return c.in.NewestEnvironment(c.Status.Color) }
 
 // matchesSpec reports whether there is a candidate, and the spec with its ConfigMaps and Secrets has not changed since its selection.
-func (c *State) matchesSpec() bool {
+func (c *Candidate) matchesSpec() bool {
 	return c.Status != nil && c.Status.RevisionHash == c.in.RevisionHash
 }
 
 // MayContinue reports whether there is a candidate that is not halted, vetoed, paused or blocked.
-func (c *State) MayContinue() bool {
+func (c *Candidate) MayContinue() bool {
 	if c.Status == nil {
 		return false
 	}
@@ -263,16 +263,16 @@ func (c *State) MayContinue() bool {
 }
 
 // Blockers returns the problems that a user has to fix before the candidate can continue, the most important fault first.
-func (c *State) Blockers() []*effect.Wait {
+func (c *Candidate) Blockers() []*effect.Wait {
 	return slices.Concat(c.faults, c.traffic.Output().WaitsOf(effect.Blocker), c.out.WaitsOf(effect.Blocker))
 }
 
 // MayChangeIdleColor reports whether the operator may change the idle color for the candidate.
-func (c *State) MayChangeIdleColor() bool { return c.MayContinue() && c.WaitForIdleColor() == nil }
+func (c *Candidate) MayChangeIdleColor() bool { return c.MayContinue() && c.WaitForIdleColor() == nil }
 
 // WaitForIdleColor says why the candidate cannot have its color yet: a rollback needs the Pods of that color, or traffic can reach
 // them. It is nil if the color is free.
-func (c *State) WaitForIdleColor() *effect.Wait {
+func (c *Candidate) WaitForIdleColor() *effect.Wait {
 	switch {
 	case c.promoted.TargetIsRedeploying:
 		return c.WaitForRedeployment()
@@ -295,7 +295,7 @@ func (c *State) WaitForIdleColor() *effect.Wait {
 }
 
 // WaitForRedeployment says what a rollback waits for while the operator deploys the previous revision to the idle color again.
-func (c *State) WaitForRedeployment() *effect.Wait {
+func (c *Candidate) WaitForRedeployment() *effect.Wait {
 	idle := c.IdleColor()
 	if pod := c.in.InColors(idle).Lookalike(); pod != nil {
 		return effect.WaitFor("Pod %s to terminate", pod.Name)

@@ -16,14 +16,14 @@ import (
 	"github.com/countersign/countersign/internal/rollout/checklist"
 	"github.com/countersign/countersign/internal/rollout/colors"
 	"github.com/countersign/countersign/internal/rollout/effect"
-	. "github.com/countersign/countersign/internal/rollout/internal/stagetest"
 	"github.com/countersign/countersign/internal/rollout/promoted"
+	. "github.com/countersign/countersign/internal/rollout/stagetest"
 	"github.com/countersign/countersign/internal/rollout/traffic"
 	"github.com/countersign/countersign/internal/rollout/world"
 )
 
 func TestPickingTheCandidate(t *testing.T) {
-	step := func(p *Case, s *State) { s.selectCandidate() }
+	step := func(p *Case, s *Candidate) { s.selectCandidate() }
 	tables.Step(t, All(WithCandidate, GreenGone), step, []Row{
 		{"the same revision", AsIs, NoEffect},
 		{"a new revision", NoCandidate, "event CandidateDetected, +candidate, revisionNumber=3"},
@@ -46,7 +46,7 @@ func TestPickingTheCandidate(t *testing.T) {
 }
 
 func TestUnknownAuthorOfTheCandidate(t *testing.T) {
-	step := func(p *Case, s *State) { s.addAuthorsOfObjects() }
+	step := func(p *Case, s *Candidate) { s.addAuthorsOfObjects() }
 	tables.Step(t, WithCandidate, step, []Row{
 		{"all authors are known", AsIs, NoEffect},
 		{"a known person changed a ConfigMap", All(SettingsWanted, func(p *Case) {
@@ -74,7 +74,7 @@ func TestAuthorOfAReset(t *testing.T) {
 		p.Status.Active.Config, earlier = SettingsOnly, Settings
 		earlier.Hash = "c2"
 	})
-	ask := func(p *Case, s *State) any {
+	ask := func(p *Case, s *Candidate) any {
 		s.addAuthorsOfObjects(earlier)
 		s.addAuthorsOfObjects() // the next decision
 		return fmt.Sprint(p.Status.Candidate.Authors, p.Status.Candidate.UnknownAuthors.String())
@@ -111,7 +111,7 @@ func TestNumberOfAChangedCandidate(t *testing.T) {
 		"it was aborted":            {All(NoDigest, Aborted), 3},
 	} {
 		base := All(WithCandidate, func(p *Case) { p.RevisionHash, p.Status.Candidate.StartTime = "r3", *Ago(0) })
-		ask := func(p *Case, s *State) any {
+		ask := func(p *Case, s *Candidate) any {
 			next := *s
 			next.selectCandidate()
 			return next.Status.RevisionNumber
@@ -135,7 +135,7 @@ func refreshed(p *Case) {
 func digestComputed(p *Case) { NoDigest(p); refreshed(p) }
 
 func TestRefreshingTheDigest(t *testing.T) {
-	step := func(p *Case, s *State) {
+	step := func(p *Case, s *Candidate) {
 		before := s.Status.Digest
 		if s.refreshDigest(); s.Status.Digest == before {
 			s.out.LaterActions = nil // the rows do not store the digest with which they begin
@@ -160,7 +160,7 @@ func TestRefreshingTheDigest(t *testing.T) {
 
 func TestVetoesThatKeepTheDigest(t *testing.T) {
 	noPolicy := func(p *Case) { p.Policies = nil }
-	tables.Answer(t, All(WithCandidate, digestComputed, Vetoed), func(p *Case, s *State) any { return s.MayBeVetoed() }, []Row{
+	tables.Answer(t, All(WithCandidate, digestComputed, Vetoed), func(p *Case, s *Candidate) any { return s.MayBeVetoed() }, []Row{
 		{"a veto", AsIs, "true"},
 		{"a rejection without a veto right", func(p *Case) { p.Votes[0].User = "eve" }, "false"},
 		{"somebody deleted the policy", noPolicy, "true"},
@@ -171,7 +171,7 @@ func TestVetoesThatKeepTheDigest(t *testing.T) {
 }
 
 func TestDeploymentOfTheCandidate(t *testing.T) {
-	ask := func(p *Case, s *State) any { return IsDeployed(p.Status.Candidate, p.NewestEnvironment(Green)) }
+	ask := func(p *Case, s *Candidate) any { return IsDeployed(p.Status.Candidate, p.NewestEnvironment(Green)) }
 	tables.Answer(t, WithCandidate, ask, []Row{
 		{"unchanged", AsIs, "true"},
 		{"no hash is recorded yet", func(p *Case) { p.Status.Candidate.TemplateHash = "" }, "true"},
@@ -184,7 +184,7 @@ func TestDeploymentOfTheCandidate(t *testing.T) {
 }
 
 func TestCandidateMayUseTheIdleColor(t *testing.T) {
-	ask := func(p *Case, s *State) any { return s.MayChangeIdleColor() }
+	ask := func(p *Case, s *Candidate) any { return s.MayChangeIdleColor() }
 	tables.Answer(t, WithCandidate, ask, []Row{
 		{"the color is free", AsIs, "true"},
 		{"no candidate", NoCandidate, "false"},
@@ -204,7 +204,7 @@ func TestCandidateMayUseTheIdleColor(t *testing.T) {
 }
 
 func TestAbortingTheCandidate(t *testing.T) {
-	step := func(p *Case, s *State) { s.abortIfRequested() }
+	step := func(p *Case, s *Candidate) { s.abortIfRequested() }
 	tables.Step(t, All(WithCandidate, Requested(v1alpha2.AbortAnnotation, "d2")), step, []Row{
 		{"on request", AsIs, "event ReleaseHalted, +candidate.halted"},
 		{"no candidate", NoCandidate, NoEffect},
@@ -215,7 +215,7 @@ func TestAbortingTheCandidate(t *testing.T) {
 }
 
 func TestRetryingTheCandidate(t *testing.T) {
-	step := func(p *Case, s *State) { s.retryIfRequested() }
+	step := func(p *Case, s *Candidate) { s.retryIfRequested() }
 	tables.Step(t, All(WithCandidate, Aborted, Requested(v1alpha2.RetryAnnotation, "d2")), step, []Row{
 		{"the images and the template hash stay", func(p *Case) { p.Status.Candidate.Images = []string{"app@1"} },
 			"event CandidateRetried, -candidate.digest, -candidate.halted, -candidate.readyTime, candidate.revisionNumber=3, " +
@@ -231,7 +231,7 @@ func TestRetryingTheCandidate(t *testing.T) {
 }
 
 func TestPreparingTheCandidate(t *testing.T) {
-	step := func(p *Case, s *State) {
+	step := func(p *Case, s *Candidate) {
 		s.deployToIdleColor()
 		s.out.Actions = append(s.out.Actions, colors.Write(s.in, &s.out, s.traffic, Claims(*s, s.traffic)).OfCandidate...)
 	}
@@ -263,7 +263,7 @@ func TestPreparingTheCandidate(t *testing.T) {
 func TestDeploymentChangedBeforeTheDigest(t *testing.T) {
 	const renumbered = "true, event CandidateDetected, -candidate.digest, -candidate.overwrittenTemplateHash, -candidate.readyTime, " +
 		"candidate.revisionNumber=3, -candidate.templateHash, -candidate.testTime, revisionNumber=3"
-	ask := func(p *Case, s *State) any { return s.renumberIfRestoreFailed(p.NewestEnvironment(Green), false) }
+	ask := func(p *Case, s *Candidate) any { return s.renumberIfRestoreFailed(p.NewestEnvironment(Green), false) }
 	tables.Answer(t, All(WithCandidate, GreenChanged, func(p *Case) { p.Status.Candidate.OverwrittenTemplateHash = "changed" }), ask, []Row{
 		{"restoring it changed nothing", AsIs, renumbered},
 		{"it was not restored yet", func(p *Case) { p.Status.Candidate.OverwrittenTemplateHash = "" }, "false, candidate.overwrittenTemplateHash=changed"},
@@ -275,7 +275,7 @@ func TestDeploymentChangedBeforeTheDigest(t *testing.T) {
 }
 
 func TestSizeOfTheCandidate(t *testing.T) {
-	ask := func(p *Case, s *State) any { return s.DesiredReplicas("shop") }
+	ask := func(p *Case, s *Candidate) any { return s.DesiredReplicas("shop") }
 	tables.Answer(t, All(WithCandidate, PreviewSized), ask, []Row{
 		{"a preview", AsIs, "1"},
 		{"no candidate", NoCandidate, "3"},
@@ -285,7 +285,7 @@ func TestSizeOfTheCandidate(t *testing.T) {
 }
 
 func TestChoosingTheSize(t *testing.T) {
-	step := func(p *Case, s *State) { s.chooseSize(p.NewestEnvironment(Green)) }
+	step := func(p *Case, s *Candidate) { s.chooseSize(p.NewestEnvironment(Green)) }
 	tables.Step(t, All(WithPrevious, WithCandidate, PreviewSized, func(p *Case) {
 		p.Status.Candidate.Size, p.Status.Candidate.ReadyTime, p.Status.Candidate.TestTime = "", nil, nil
 	}), step, []Row{
@@ -303,7 +303,7 @@ func TestChoosingTheSize(t *testing.T) {
 }
 
 func TestGrowingTheCandidate(t *testing.T) {
-	step := func(p *Case, s *State) { s.growToFullSize() }
+	step := func(p *Case, s *Candidate) { s.growToFullSize() }
 	tables.Step(t, All(WithCandidate, PreviewSized, func(p *Case) { p.PrePromotion = checklist.List{{Name: "smoke"}} }), step, []Row{
 		{"tested with fewer Pods", AsIs,
 			"event CandidateScaledUp, candidate.attempt=1, candidate.keepsFullSize=true, candidate.progressTime=now, " +
@@ -316,7 +316,7 @@ func TestGrowingTheCandidate(t *testing.T) {
 }
 
 // takeUnknownAuthors describes the unknown authors, and keeps them out of the row's status diff.
-func takeUnknownAuthors(s *State) string {
+func takeUnknownAuthors(s *Candidate) string {
 	s.addAuthorsOfObjects()
 	unknown := s.Status.UnknownAuthors
 	s.Status.UnknownAuthors = nil
@@ -328,7 +328,7 @@ func alreadyReported(p *Case) {
 }
 
 func TestReportingIgnoredBreakGlass(t *testing.T) {
-	step := func(p *Case, s *State) { s.reportIgnoredRequests(p.Ignored) }
+	step := func(p *Case, s *Candidate) { s.reportIgnoredRequests(p.Ignored) }
 	tables.Step(t, All(WithCandidate, IgnoredIn("a")), step, []Row{
 		{"a new request", AsIs, "event BreakGlassIgnored, candidate.ignored=[a: old]"},
 		{"the same request twice", IgnoredIn("a"), "event BreakGlassIgnored, candidate.ignored=[a: old]"},
@@ -351,7 +351,7 @@ func TestTheDigestCoversThePortsOfTheServices(t *testing.T) {
 }
 
 func TestUnknownAuthorOfConfig(t *testing.T) {
-	ask := func(p *Case, s *State) any {
+	ask := func(p *Case, s *Candidate) any {
 		return takeUnknownAuthors(s)
 	}
 	tables.Answer(t, All(WithCandidate, SettingsWanted), ask, []Row{
@@ -382,7 +382,7 @@ func TestUnsignedContentStaysUnknownInAnotherObject(t *testing.T) {
 		p.UIDs = map[v1alpha2.ConfigRef]string{ref: "second"}
 	})
 	sameObject := func(p *Case) { p.UIDs[ref] = "first" }
-	ask := func(p *Case, s *State) any {
+	ask := func(p *Case, s *Candidate) any {
 		return fmt.Sprintf("unknown: %t", takeUnknownAuthors(s) != "")
 	}
 	const isKnown = "unknown: false, +candidate.changedBy, -candidate.unsigned"
@@ -400,7 +400,7 @@ func TestHooksAreUsedOnlyByARevisionOfTheStatus(t *testing.T) {
 		p.Status.UsedHooks = "old"
 		p.Apply.UsedHooks = "new"
 	}
-	ask := func(p *Case, s *State) any {
+	ask := func(p *Case, s *Candidate) any {
 		used := s.usedHooks()
 		p.Apply.UsedHooks = "old" // so the row shows only the answer
 		return used
@@ -421,7 +421,7 @@ func wantsAbsentSecret(p *Case) {
 }
 
 // tables builds the stage. It shares its fields with the Case, so that a step can name them.
-var tables = Tables[*State](func(p *Case) *State {
+var tables = Tables[*Candidate](func(p *Case) *Candidate {
 	flow := traffic.FromStatus(p.World)
 	if flow.CompletedSwitch = p.Landed; p.Move != nil {
 		flow = traffic.RequestSwitch(flow, p.Move)
@@ -439,7 +439,7 @@ var tables = Tables[*State](func(p *Case) *State {
 func TestAnAdoptionExcusesAConfigMapThatReturns(t *testing.T) {
 	returns := func(p *Case) {
 		p.Policies[0].DenyUnknownAuthor = true
-		p.Policies[0].AdoptionUntil = Ago(-60).Time
+		p.Policies[0].GraceUntil = Ago(-60).Time
 		p.Revisions[0].Stored.Config = SettingsOnly
 		p.Status.Candidate.Config = SettingsOnly
 		p.Status.Candidate.Unsigned = []v1alpha2.UnsignedContent{{Source: v1alpha2.Source{ConfigRef: Settings.Original(), Hash: Settings.Hash}}}
@@ -447,7 +447,7 @@ func TestAnAdoptionExcusesAConfigMapThatReturns(t *testing.T) {
 	alsoUnsigned := func(p *Case) {
 		p.Status.Candidate.Unsigned = append(p.Status.Candidate.Unsigned, v1alpha2.UnsignedContent{})
 	}
-	tables.Step(t, All(ReplacedStored, WithCandidate, returns), func(_ *Case, c *State) { c.excuseAdoptedWorkloads() }, []Row{
+	tables.Step(t, All(ReplacedStored, WithCandidate, returns), func(_ *Case, c *Candidate) { c.excuseAdoptedWorkloads() }, []Row{
 		{"it has the approved data", AsIs, "wake 1m0s, candidate.adoptionDeadline=now+1m0s"},
 		{"it has other data", func(p *Case) { p.Status.Candidate.Unsigned[0].Hash = "other" }, NoEffect},
 		{"the active revision uses it too", func(p *Case) { p.Status.Active.Config = SettingsOnly }, NoEffect},
@@ -455,7 +455,7 @@ func TestAnAdoptionExcusesAConfigMapThatReturns(t *testing.T) {
 		{"another object is unsigned", alsoUnsigned, NoEffect},
 		{"no object is unsigned", func(p *Case) { p.Status.Candidate.Unsigned = nil }, NoEffect},
 		{"it is unknown who uses it again", func(p *Case) { p.Status.Candidate.Authors = nil }, NoEffect},
-		{"the entry has ended", func(p *Case) { p.Policies[0].AdoptionUntil = Ago(1).Time }, NoEffect},
+		{"the entry has ended", func(p *Case) { p.Policies[0].GraceUntil = Ago(1).Time }, NoEffect},
 	})
 }
 
@@ -464,7 +464,7 @@ func TestAChangeThatWasUndoneUnseenHasItsAuthors(t *testing.T) {
 		p.Release.Generation += 2
 		p.Authors = world.Authors{Known: true, Names: []string{"bob", "dana"}, ChangeTime: Ago(5).Time}
 	}
-	tables.Step(t, All(WithCandidate, undone), func(_ *Case, c *State) { c.addAuthorsOfSpec(c.Status) }, []Row{
+	tables.Step(t, All(WithCandidate, undone), func(_ *Case, c *Candidate) { c.addAuthorsOfSpec(c.Status) }, []Row{
 		{"while the candidate waits", AsIs, "candidate.authors=[bob dana dev], +candidate.changedBy"},
 		{"the Release was only scaled", func(p *Case) { p.Authors.ChangeTime = Ago(600).Time }, NoEffect},
 		{"an earlier version has seen this generation", func(p *Case) { p.Release.Generation = 0 }, NoEffect},
@@ -480,7 +480,7 @@ func TestWarningOfADeletedClaim(t *testing.T) {
 		p.Status.Candidate.ReadyTime = nil
 		p.PrunedObjects = map[world.ObjectName]bool{{Kind: "PersistentVolumeClaim", Name: "media"}: true}
 	}
-	tables.Step(t, WithCandidate, func(_ *Case, c *State) { c.warnIfCompetingWithActivePods() }, []Row{{
+	tables.Step(t, WithCandidate, func(_ *Case, c *Candidate) { c.warnIfCompetingWithActivePods() }, []Row{{
 		"it replaces the advice on room and access modes", waitsForDeletedClaim,
 		"warn The candidate's Pods do not start, because PersistentVolumeClaim media has been deleted",
 	}})

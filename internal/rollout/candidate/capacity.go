@@ -13,7 +13,7 @@ import (
 )
 
 // YieldsCapacity reports whether the candidate waits, because the active Pods need the capacity that its Pods would use.
-func (c *State) YieldsCapacity() bool {
+func (c *Candidate) YieldsCapacity() bool {
 	return c.environment().Any(func(d *world.Instance) bool {
 		desired := c.DesiredReplicas(d.Slot.Workload)
 		return c.promoted.LimitIdleReplicas(desired) < desired
@@ -26,7 +26,7 @@ const usualStartDelay = 20 * time.Second
 // The Pods of the candidate may not start because the active Pods have something that they need, such as a volume or a host port.
 // The active Pods keep it, so only people can help. warnIfCompetingWithActivePods names it in a warning, which stays after the
 // candidate has missed its deadline.
-func (c *State) warnIfCompetingWithActivePods() {
+func (c *Candidate) warnIfCompetingWithActivePods() {
 	if c.Status == nil || c.WaitsForApprovalToStart() || c.Status.ReadyTime != nil {
 		return
 	}
@@ -42,7 +42,7 @@ func (c *State) warnIfCompetingWithActivePods() {
 	}
 }
 
-func (c *State) warnIfCompeting(deployment, active *world.Instance) {
+func (c *Candidate) warnIfCompeting(deployment, active *world.Instance) {
 	missedDeadline := c.Status.Halted != nil && c.Status.Halted.Reason == v1alpha2.ReasonProgressDeadlineExceeded
 	if !missedDeadline && deployment.PodsWithoutCapacity() == 0 {
 		return
@@ -57,7 +57,7 @@ func (c *State) warnIfCompeting(deployment, active *world.Instance) {
 	}
 
 	if deployment.PodsWithoutCapacity() > 0 {
-		c.warnOfMissingRoom()
+		c.warnOfMissingCapacity()
 	}
 
 	name := active.Name
@@ -76,9 +76,9 @@ func (c *State) warnIfCompeting(deployment, active *world.Instance) {
 	}
 }
 
-// warnOfMissingRoom reports how much capacity the promotion needs. A rolling update needs capacity for only a few more Pods, so a quota
+// warnOfMissingCapacity reports how much capacity the promotion needs. A rolling update needs capacity for only a few more Pods, so a quota
 // that was enough before can be too small.
-func (c *State) warnOfMissingRoom() {
+func (c *Candidate) warnOfMissingCapacity() {
 	needed := c.fullPods()
 	if c.Adoption.FirstRollbackTarget() != nil {
 		needed += c.environment().PodsAt(c.in.Replicas) // for the copy of the old Pods

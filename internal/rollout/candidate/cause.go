@@ -12,7 +12,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha2"
 	"github.com/countersign/countersign/internal/approval"
-	"github.com/countersign/countersign/internal/rollout/internal/text"
+	"github.com/countersign/countersign/internal/rollout/text"
 	"github.com/countersign/countersign/internal/rollout/world"
 )
 
@@ -30,7 +30,7 @@ import (
 const maxCause = 512
 
 // takeNewCause gives the candidate the annotations that no promoted revision had.
-func (c *State) takeNewCause() {
+func (c *Candidate) takeNewCause() {
 	c.markUsedCauses()
 	if !c.matchesSpec() || !c.mayGetCause() {
 		return
@@ -45,7 +45,7 @@ func (c *State) takeNewCause() {
 }
 
 // markUsedCauses remembers the annotations that belong to a promoted revision.
-func (c *State) markUsedCauses() {
+func (c *Candidate) markUsedCauses() {
 	stored := &c.in.Release.Status
 	completed := cmp.Or(c.traffic.CompletedSwitch, &v1alpha2.SwitchStatus{})
 	causes := slices.Clone(c.in.ChangeCauses)
@@ -69,7 +69,7 @@ func (c *State) markUsedCauses() {
 
 // mayGetCause reports whether the candidate has no cause and no decision yet. Until it has a digest, further writes
 // of the same apply can replace it.
-func (c *State) mayGetCause() bool {
+func (c *Candidate) mayGetCause() bool {
 	cand := c.Status
 	if cand.Digest == "" || cand.Cause != "" || cand.Halted != nil {
 		return false

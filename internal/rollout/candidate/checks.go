@@ -10,14 +10,14 @@ import (
 	"github.com/countersign/countersign/api/v1alpha2"
 	"github.com/countersign/countersign/internal/rollout/checklist"
 	"github.com/countersign/countersign/internal/rollout/effect"
-	"github.com/countersign/countersign/internal/rollout/internal/text"
+	"github.com/countersign/countersign/internal/rollout/text"
 	"github.com/countersign/countersign/internal/rollout/world"
 	"github.com/countersign/countersign/internal/text/wording"
 )
 
 // RunChecks runs the prePromotion checks when all Pods of the candidate are available, until the candidate is
 // promoted. It halts a candidate that fails a check, or that exceeds its deadline.
-func RunChecks(c State) State {
+func RunChecks(c Candidate) Candidate {
 	c.copyBeforeChange()
 	if c.Status == nil {
 		return c
@@ -41,7 +41,7 @@ func RunChecks(c State) State {
 }
 
 // testAvailablePods asks for the checks to run, reads their results, and halts the candidate or marks it as tested.
-func (c *State) testAvailablePods() {
+func (c *Candidate) testAvailablePods() {
 	cand := c.Status
 	if !c.MayChangeIdleColor() || cand.Digest == "" || c.WaitsForApprovalToStart() {
 		return
@@ -80,7 +80,7 @@ func (c *State) testAvailablePods() {
 	}
 }
 
-func (c *State) describePassedChecks() string {
+func (c *Candidate) describePassedChecks() string {
 	if count := len(checklist.PrePromotion(c.in.Spec)); count > 0 {
 		return fmt.Sprintf("All pre-promotion checks passed (%d)", count)
 	}
@@ -88,14 +88,14 @@ func (c *State) describePassedChecks() string {
 }
 
 // PassesChecks reports whether the candidate has passed its checks, and the operator can still connect to it.
-func (c *State) PassesChecks() bool {
+func (c *Candidate) PassesChecks() bool {
 	canConnect := c.out.FirstWait(effect.Alarm) == nil && c.out.ChecksPassNow(effect.StageConnect)
 	return canConnect && c.Checks.Passed(c.Status.Digest, checklist.PrePromotion(c.in.Spec))
 }
 
 // restartChecks forgets the results of the checks, because they are about other Pods or other data. The candidate gets the
 // full time of its deadline again.
-func (c *State) restartChecks() {
+func (c *Candidate) restartChecks() {
 	c.Status.Attempt++
 	c.Status.ReadyTime = nil
 	c.Status.TestTime = nil
@@ -105,7 +105,7 @@ func (c *State) restartChecks() {
 }
 
 // haltIfDeadlineExceeded halts a candidate that was not ready and tested within spec.progressDeadlineSeconds.
-func (c *State) haltIfDeadlineExceeded() {
+func (c *Candidate) haltIfDeadlineExceeded() {
 	cand := c.Status
 	seconds := c.in.Spec.Written.ProgressDeadlineSeconds
 	isInProgress := cand.Halted == nil && cand.TestTime == nil && cand.ProgressTime != nil

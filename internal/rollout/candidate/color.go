@@ -17,7 +17,7 @@ import (
 
 // CopyAdoptedPods claims the other color for the rollback target of the first promotion. A team that sets previewReplicas has little
 // spare capacity, so that copy waits until the candidate gets its full size.
-func CopyAdoptedPods(c State) State {
+func CopyAdoptedPods(c Candidate) Candidate {
 	isFirstCandidate := c.Status != nil && c.promoted.Active == nil
 	if !isFirstCandidate || c.Adoption.Status == nil || c.traffic.CanReach(c.Status.Color.Other()) {
 		return c
@@ -42,7 +42,7 @@ func CopyAdoptedPods(c State) State {
 }
 
 // UpdateRevisions returns the promoted revisions with the consequences of the candidate's progress. promotion can be nil.
-func UpdateRevisions(c State, promotion *effect.SwitchRequest) promoted.Revisions {
+func UpdateRevisions(c Candidate, promotion *effect.SwitchRequest) promoted.Revisions {
 	revisions := c.promoted.Clone()
 	// The Job changes the data, and people have only judged whether the active revision works with the result.
 	if c.startsIrreversibleJob && revisions.Active != nil {
@@ -59,7 +59,7 @@ func UpdateRevisions(c State, promotion *effect.SwitchRequest) promoted.Revision
 }
 
 // Claims says what each color without a promoted revision should run. services has all requests for a switch.
-func Claims(c State, services traffic.State) []colors.Claim {
+func Claims(c Candidate, services traffic.Services) []colors.Claim {
 	idle := claimIdleColor(c, services)
 	claims := append(slices.Clone(c.claims), idle)
 	if c.promoted.Active == nil {
@@ -82,7 +82,7 @@ func Claims(c State, services traffic.State) []colors.Claim {
 
 // claimIdleColor drains the Pods that are unused or unapproved, or whose capacity the active Pods need. The Pods of a revision that has
 // failed, or that people have stopped, get abortScaleDownDelaySeconds. Their clients reconnect only when these Pods terminate.
-func claimIdleColor(c State, services traffic.State) colors.Claim {
+func claimIdleColor(c Candidate, services traffic.Services) colors.Claim {
 	claim := colors.Claim{Role: colors.Idle, Color: c.IdleColor(), Replicas: map[v1alpha2.Slot]int32{}}
 	claim.Because = "these Pods of the idle color are unused or unapproved, or the active Pods need their capacity"
 	mayDrain := services.IsSettled() && (c.promoted.Active != nil || c.Status != nil)

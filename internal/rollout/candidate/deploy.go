@@ -25,7 +25,7 @@ func IsDeployed(cand *v1alpha2.CandidateStatus, environment world.Environment) b
 
 // WaitBeforeDeploying says why the operator does not deploy the candidate yet, although it may change the idle color.
 // It is nil if there is no such reason.
-func (c *State) WaitBeforeDeploying() *effect.Wait {
+func (c *Candidate) WaitBeforeDeploying() *effect.Wait {
 	switch {
 	case c.Status != nil && c.YieldsCapacity():
 		return effect.WaitFor("capacity for the active Pods of %s%s", c.promoted.Active.Color, c.in.TroubleSuffix(c.promoted.Active.Color))
@@ -45,7 +45,7 @@ func (c *State) WaitBeforeDeploying() *effect.Wait {
 //
 // ProgressTime is when the time of spec.progressDeadlineSeconds began. It is nil while the candidate has to wait for
 // anything other than its own Pods and checks, so that waiting never fails a release.
-func (c *State) deployToIdleColor() {
+func (c *Candidate) deployToIdleColor() {
 	if !c.MayChangeIdleColor() || c.WaitBeforeDeploying() != nil {
 		if c.Status != nil {
 			c.Status.ProgressTime = nil
@@ -86,7 +86,7 @@ func (c *State) deployToIdleColor() {
 }
 
 // scaleToDesiredReplicas scales the Deployment of the candidate, unless that needs a permit of the gate.
-func (c *State) scaleToDesiredReplicas(environment world.Environment) {
+func (c *Candidate) scaleToDesiredReplicas(environment world.Environment) {
 	c.scalesWithPermit = c.NeedsPermitToStart()
 	if !c.scalesWithPermit {
 		c.claimColor(c.DesiredReplicas, "")
@@ -100,7 +100,7 @@ func (c *State) scaleToDesiredReplicas(environment world.Environment) {
 }
 
 // markPodsAvailable stores since when all desired Pods are available, and how many Pods the checks test at least.
-func (c *State) markPodsAvailable() {
+func (c *Candidate) markPodsAvailable() {
 	if c.Status.ReadyTime == nil {
 		c.Status.ReadyTime = c.in.TimestampPtr()
 		c.Status.TestedReplicas = c.desiredPods()
@@ -115,7 +115,7 @@ func (c *State) markPodsAvailable() {
 
 // writeTemplates writes the template of the spec to the idle color. It does not repeat a write that cannot succeed, because
 // another admission controller changes the template each time.
-func (c *State) writeTemplates(environment world.Environment) {
+func (c *Candidate) writeTemplates(environment world.Environment) {
 	// If the Deployment comes from the operator's own write for this candidate, then admission has caused each difference.
 	isOwnWrite := environment.All(func(d *world.Instance) bool {
 		lastWrite := c.in.LastTemplateWrite(d)
@@ -152,7 +152,7 @@ func (c *State) writeTemplates(environment world.Environment) {
 }
 
 // claimColor asks for a size of the candidate. With a revision hash, it also asks for its templates.
-func (c *State) claimColor(size world.Size, revisionHash string) {
+func (c *Candidate) claimColor(size world.Size, revisionHash string) {
 	claim := colors.Claim{Role: colors.Candidate, Color: c.Status.Color, Because: "the candidate needs a different replica count"}
 	claim.Replicas = colors.Sizes(c.environment(), size)
 	if revisionHash != "" {
@@ -168,7 +168,7 @@ func (c *State) claimColor(size world.Size, revisionHash string) {
 //
 // renumberIfRestoreFailed lets the operator try once. If the template still differs, the Deployment as it is becomes a new
 // revision, which needs new votes. wasRestored is true if the Deployment is known to come from that try.
-func (c *State) renumberIfRestoreFailed(environment world.Environment, wasRestored bool) (renumbered bool) {
+func (c *Candidate) renumberIfRestoreFailed(environment world.Environment, wasRestored bool) (renumbered bool) {
 	if !environment.Runs(c.Status.RevisionHash) {
 		return false
 	}
@@ -189,7 +189,7 @@ func (c *State) renumberIfRestoreFailed(environment world.Environment, wasRestor
 
 // routePreviews makes the preview Services select a color. Call it only when all Pods of the
 // color are available, so that a preview has endpoints.
-func (c *State) routePreviews(color v1alpha2.Color) {
+func (c *Candidate) routePreviews(color v1alpha2.Color) {
 	for i := range c.in.Services {
 		svc := &c.in.Services[i]
 		if c.in.MayWriteSelector(svc) && c.in.NamesService(c.promoted.Active, svc.Name) && c.in.HasPreview(svc) {
@@ -200,7 +200,7 @@ func (c *State) routePreviews(color v1alpha2.Color) {
 
 // returnPreviewsIfUnserved makes the preview Services select the active color, if the idle color has no Pods for them or is
 // about to lose them. The Job of a check must never reach the active revision, so a candidate keeps the previews during its tests.
-func (c *State) returnPreviewsIfUnserved() {
+func (c *Candidate) returnPreviewsIfUnserved() {
 	active := c.promoted.Active
 	if active == nil || c.traffic.IsSwitching() || !c.promoted.HasReadyPods(c.in) {
 		return
@@ -222,7 +222,7 @@ func (c *State) returnPreviewsIfUnserved() {
 
 // routePreview makes the preview of one Service select a color. If the operator has created the preview, it also gives it
 // these ports.
-func (c *State) routePreview(svc *world.Service, slot v1alpha2.Slot, ports []corev1.ServicePort) {
+func (c *Candidate) routePreview(svc *world.Service, slot v1alpha2.Slot, ports []corev1.ServicePort) {
 	preview := svc.Preview
 	route := effect.RoutePreview{
 		Service:  svc.Name,

@@ -15,7 +15,7 @@ import (
 // Approvals cover more than the revision hash does, such as the ports of a Service or a CheckTemplate. When one of these
 // changes, the candidate gets a new revision number and digest. But a veto is a vote on the digest, so the digest stays the
 // same until the veto is withdrawn.
-func (c *State) refreshDigest() {
+func (c *Candidate) refreshDigest() {
 	cand := c.Status
 	environment := c.environment()
 	if !c.mayComputeDigest(environment) {
@@ -56,7 +56,7 @@ func (c *State) refreshDigest() {
 }
 
 // mayComputeDigest reports whether everything that the digest covers is known and valid.
-func (c *State) mayComputeDigest(environment world.Environment) bool {
+func (c *Candidate) mayComputeDigest(environment world.Environment) bool {
 	switch {
 	case !IsDeployed(c.Status, environment):
 		return false
@@ -75,7 +75,7 @@ func (c *State) mayComputeDigest(environment world.Environment) bool {
 }
 
 // renumberCandidate gives the candidate the next revision number. It no longer counts as ready or tested.
-func (c *State) renumberCandidate() {
+func (c *Candidate) renumberCandidate() {
 	c.revisionNumber++
 	c.Status.RevisionNumber = c.revisionNumber
 	c.Status.ReadyTime = nil
@@ -83,14 +83,14 @@ func (c *State) renumberCandidate() {
 }
 
 // withdrawDigest renumbers the candidate, and leaves it without a digest until refreshDigest computes the next one.
-func (c *State) withdrawDigest() {
+func (c *Candidate) withdrawDigest() {
 	c.renumberCandidate()
 	c.Status.Digest = ""
 	c.Status.TemplateHash = ""
 }
 
 // revisionContent returns the candidate as people wrote it, with the images that its tags stand for.
-func (c *State) revisionContent() *revision.Revision {
+func (c *Candidate) revisionContent() *revision.Revision {
 	content := c.in.NewestRevision()
 	content.Number = c.Status.RevisionNumber
 	content.Images = c.Status.Images
@@ -100,6 +100,6 @@ func (c *State) revisionContent() *revision.Revision {
 }
 
 // sealRevision returns the candidate with the Pod template that its Deployment really has, and with the digest of that content.
-func (c *State) sealRevision(environment world.Environment) (*revision.Stored, error) {
+func (c *Candidate) sealRevision(environment world.Environment) (*revision.Stored, error) {
 	return c.in.SealRevision(c.revisionContent().WithTemplates(environment.Templates()), c.Status.Digest)
 }

@@ -13,7 +13,7 @@ import (
 	"github.com/countersign/countersign/internal/approval/provenance"
 	"github.com/countersign/countersign/internal/revision/configcopy"
 	"github.com/countersign/countersign/internal/revision/digest"
-	. "github.com/countersign/countersign/internal/rollout/internal/stagetest"
+	. "github.com/countersign/countersign/internal/rollout/stagetest"
 )
 
 const tool = "system:serviceaccount:argocd:controller"
@@ -56,7 +56,7 @@ func TestAttestedManifestsNameTheAuthorsBehindATool(t *testing.T) {
 			changes[0].Authors = []string{tool}
 		}
 	}
-	ask := func(p *Case, recorded *State) any {
+	ask := func(p *Case, recorded *Candidate) any {
 		s := *recorded // the table has only the outcome
 		s.copyBeforeChange()
 		s.addAuthorsOfObjects()

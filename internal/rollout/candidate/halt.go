@@ -12,7 +12,7 @@ import (
 	"github.com/countersign/countersign/internal/approval"
 	"github.com/countersign/countersign/internal/approval/authors"
 	"github.com/countersign/countersign/internal/rollout/effect"
-	"github.com/countersign/countersign/internal/rollout/internal/text"
+	"github.com/countersign/countersign/internal/rollout/text"
 	"github.com/countersign/countersign/internal/rollout/world"
 )
 
@@ -27,7 +27,7 @@ const adviceAfterRollback = "To try again, apply a fixed template, or add an ann
 const adviceToRetry = "Apply a fixed template, or retry the candidate"
 
 // haltCandidate halts the candidate, and sends the message as a warning.
-func (c *State) haltCandidate(reason, message string) {
+func (c *Candidate) haltCandidate(reason, message string) {
 	c.Status.ProgressTime = nil
 	c.Status.Halted = &v1alpha2.HaltedStatus{Reason: reason, Message: text.Clip(message, 1024), Time: c.in.Timestamp()}
 	c.out.RecordWarningEvent(effect.EventReleaseHalted, message)
@@ -35,7 +35,7 @@ func (c *State) haltCandidate(reason, message string) {
 
 // howToRetry says how to continue after a candidate was halted before it had any traffic. It has no command
 // if the message already has one about a Job.
-func (c *State) howToRetry() string {
+func (c *Candidate) howToRetry() string {
 	for _, check := range c.Checks {
 		if check.Digest == c.Status.Digest && check.Job != nil && check.State != v1alpha2.CheckPassed {
 			return adviceToRetry
@@ -45,12 +45,12 @@ func (c *State) howToRetry() string {
 }
 
 // retryCommand is the kubectl command that requests a retry of the candidate.
-func (c *State) retryCommand() string {
+func (c *Candidate) retryCommand() string {
 	return c.in.AnnotateCommand(v1alpha2.RetryAnnotation + "=" + c.Status.Name())
 }
 
 // followCompletedSwitch ends a candidate that was promoted, and halts one that was rolled back.
-func (c *State) followCompletedSwitch() {
+func (c *Candidate) followCompletedSwitch() {
 	completed := c.traffic.CompletedSwitch
 	if completed == nil {
 		return
@@ -81,7 +81,7 @@ func (c *State) followCompletedSwitch() {
 // After a rollback, the spec usually still has the revision that failed. haltRolledBackRevision turns that revision into a halted
 // candidate, so that the operator does not deploy it again. If the spec has a newer revision, that revision contains the changes
 // of the failed one, and so inherits its authors.
-func (c *State) haltRolledBackRevision(failed *v1alpha2.ActiveStatus, why string) {
+func (c *Candidate) haltRolledBackRevision(failed *v1alpha2.ActiveStatus, why string) {
 	hasNewerRevision := c.Status != nil || failed.RevisionHash != c.in.RevisionHash
 	if hasNewerRevision {
 		if c.Status == nil {
@@ -118,7 +118,7 @@ func (c *State) haltRolledBackRevision(failed *v1alpha2.ActiveStatus, why string
 
 // abortIfRequested halts the candidate if the abort annotation names it. It does not touch the active revision, and leaves
 // a switch that has begun to the earlier stages, which cancel it or roll it back.
-func (c *State) abortIfRequested() {
+func (c *Candidate) abortIfRequested() {
 	if c.Status == nil || c.Status.Halted != nil || c.traffic.IsSwitching() {
 		return
 	}
@@ -130,7 +130,7 @@ func (c *State) abortIfRequested() {
 // retryIfRequested makes a new candidate of a halted revision that never had traffic, if the retry annotation names it.
 // The new candidate needs new votes, because the approvers did not know that the revision would fail. A new digest
 // would end a veto, so the retry waits until the veto is withdrawn.
-func (c *State) retryIfRequested() {
+func (c *Candidate) retryIfRequested() {
 	if !c.matchesSpec() || c.traffic.IsSwitching() {
 		return
 	}
@@ -154,7 +154,7 @@ func (c *State) retryIfRequested() {
 
 // stopIfVetoed sets the VetoTime of a vetoed candidate, and clears it when the veto is withdrawn. The color of a
 // stopped candidate drains. If that has already happened when the veto is withdrawn, the new Pods have to pass the checks again.
-func (c *State) stopIfVetoed() {
+func (c *Candidate) stopIfVetoed() {
 	if c.Status == nil || c.traffic.IsSwitching() {
 		return
 	}
@@ -171,13 +171,13 @@ func (c *State) stopIfVetoed() {
 	}
 }
 
-func (c *State) hasRejection() bool {
+func (c *Candidate) hasRejection() bool {
 	return slices.ContainsFunc(c.in.Votes, func(vote approval.Vote) bool { return vote.Decision == approval.Reject })
 }
 
 // MayBeVetoed reports whether a new digest could end a veto. Without a policy or without known authors,
 // the operator counts no votes, so each rejection may be a veto.
-func (c *State) MayBeVetoed() bool {
+func (c *Candidate) MayBeVetoed() bool {
 	outcome := c.in.EvaluateVotes(c.Status).Outcome
 	if outcome == approval.Rejected {
 		return true
@@ -189,7 +189,7 @@ func (c *State) MayBeVetoed() bool {
 }
 
 // stoppedSince returns when the revision in the idle color failed, or people stopped it. It is zero otherwise.
-func (c *State) stoppedSince() time.Time {
+func (c *Candidate) stoppedSince() time.Time {
 	switch {
 	case c.Status != nil && c.Status.Halted != nil:
 		return c.Status.Halted.Time.Time

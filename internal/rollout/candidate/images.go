@@ -14,7 +14,7 @@ import (
 	"github.com/countersign/countersign/api/v1alpha2"
 	"github.com/countersign/countersign/internal/revision/imageref"
 	"github.com/countersign/countersign/internal/rollout/effect"
-	"github.com/countersign/countersign/internal/rollout/internal/text"
+	"github.com/countersign/countersign/internal/rollout/text"
 	"github.com/countersign/countersign/internal/rollout/world"
 )
 
@@ -23,7 +23,7 @@ import (
 // If that Job fails, it comes from a first Pod (resolveTags), or from the Deployment of an earlier candidate (inheritImages).
 
 // WaitForApprovedImages says which Pod of the candidate does not run the approved image digests. It is nil if all do.
-func (c *State) WaitForApprovedImages() *effect.Wait {
+func (c *Candidate) WaitForApprovedImages() *effect.Wait {
 	for _, deployment := range c.environment() {
 		if wait := c.waitForApprovedImagesOf(deployment); wait != nil {
 			return wait
@@ -32,7 +32,7 @@ func (c *State) WaitForApprovedImages() *effect.Wait {
 	return nil
 }
 
-func (c *State) waitForApprovedImagesOf(deployment *world.Instance) *effect.Wait {
+func (c *Candidate) waitForApprovedImagesOf(deployment *world.Instance) *effect.Wait {
 	pinned := deployment.PinnedImages()
 	if len(pinned) == 0 {
 		return nil
@@ -57,7 +57,7 @@ func (c *State) waitForApprovedImagesOf(deployment *world.Instance) *effect.Wait
 
 // containerWithLostDigest names a container whose image has lost its digest in the Deployment of the candidate. It is empty if
 // there is no such container, or if the Deployment runs another revision.
-func (c *State) containerWithLostDigest(environment world.Environment) (container string) {
+func (c *Candidate) containerWithLostDigest(environment world.Environment) (container string) {
 	for _, deployment := range environment {
 		if deployment.Exists && deployment.RevisionHash == c.Status.RevisionHash && c.matchesSpec() {
 			wanted := c.writtenTemplate(deployment).DeepCopy()
@@ -69,13 +69,13 @@ func (c *State) containerWithLostDigest(environment world.Environment) (containe
 }
 
 // writtenTemplate returns the Pod template that the spec has for a Deployment of the candidate's environment.
-func (c *State) writtenTemplate(deployment *world.Instance) *corev1.PodTemplateSpec {
+func (c *Candidate) writtenTemplate(deployment *world.Instance) *corev1.PodTemplateSpec {
 	return c.in.Spec.Workload(deployment.Slot.Workload).Pod()
 }
 
 // pinEnvironment returns the tags of an environment with their digests. imagesOf returns what a Deployment runs, by container name.
 // isComplete is false, and pinned is nil, until each tag is known.
-func (c *State) pinEnvironment(imagesOf func(*world.Instance) map[string]string) (pinned []string, isComplete bool) {
+func (c *Candidate) pinEnvironment(imagesOf func(*world.Instance) map[string]string) (pinned []string, isComplete bool) {
 	for _, deployment := range c.environment() {
 		tagged := imageref.TaggedContainers(c.writtenTemplate(deployment).Spec)
 		images := imageref.PinAll(tagged, imagesOf(deployment))
@@ -87,7 +87,7 @@ func (c *State) pinEnvironment(imagesOf func(*world.Instance) map[string]string)
 	return pinned, true
 }
 
-func (c *State) haltForLostDigest(container string) {
+func (c *Candidate) haltForLostDigest(container string) {
 	c.haltCandidate(v1alpha2.ReasonImageDigestLost, text.Sentences(
 		fmt.Sprintf("Another admission controller removed the digest from the image of container %s, so the Pods could run "+
 			"an unapproved image", container),
@@ -98,7 +98,7 @@ func (c *State) haltForLostDigest(container string) {
 
 // imagesOfRollbackTarget returns the pinned images of the rollback target if the candidate has its spec, or nil. Their Pods share the
 // revision label, which a rollback makes the Services select without an approval. So the candidate must not follow a moved tag.
-func (c *State) imagesOfRollbackTarget() []string {
+func (c *Candidate) imagesOfRollbackTarget() []string {
 	target := c.promoted.Redeployable()
 	if c.Status == nil || target == nil || target.RevisionHash != c.Status.RevisionHash {
 		return nil
@@ -107,7 +107,7 @@ func (c *State) imagesOfRollbackTarget() []string {
 }
 
 // keepImagesOfRollbackTarget warns, because Kubernetes would pull the image that a tag names now.
-func (c *State) keepImagesOfRollbackTarget() {
+func (c *Candidate) keepImagesOfRollbackTarget() {
 	images := c.imagesOfRollbackTarget()
 	if len(images) == 0 {
 		return
@@ -119,7 +119,7 @@ func (c *State) keepImagesOfRollbackTarget() {
 
 // pinAttestedImages gives the tags of the candidate the digests that attestations name. If an attestation arrives late, and
 // names another digest than the node pulled, a new candidate replaces this one.
-func (c *State) pinAttestedImages() {
+func (c *Candidate) pinAttestedImages() {
 	if !c.matchesSpec() || c.Status.Halted != nil || c.IsReinstating() {
 		return
 	}
@@ -148,7 +148,7 @@ func (c *State) pinAttestedImages() {
 
 // resolveTags starts one Pod of the candidate, and stores the image digests that this Pod runs. It returns false
 // until that Pod runs. The operator asks no registry, so it needs no credentials.
-func (c *State) resolveTags(environment world.Environment) (areResolved bool) {
+func (c *Candidate) resolveTags(environment world.Environment) (areResolved bool) {
 	// The first Pod has a revision hash of its own, so its Deployment does not count as that of the candidate.
 	firstPodHash := c.Status.RevisionHash + v1alpha2.FirstPodSuffix
 	if !environment.Runs(firstPodHash) || !environment.WantsPods() {
@@ -168,7 +168,7 @@ func (c *State) resolveTags(environment world.Environment) (areResolved bool) {
 
 // inheritImages takes the image digests from the Deployment of an earlier candidate with the same content. The new
 // candidate keeps these Pods, so no first Pod resolves its tags. Its in-place workloads and pre-promotion Jobs need the digests too.
-func (c *State) inheritImages() {
+func (c *Candidate) inheritImages() {
 	if c.Status.Digest != "" || len(c.unresolvedTagsOfColor()) == 0 {
 		return
 	}

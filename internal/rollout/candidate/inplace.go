@@ -15,7 +15,7 @@ import (
 	"github.com/countersign/countersign/internal/rollout/effect"
 	"github.com/countersign/countersign/internal/rollout/health"
 	"github.com/countersign/countersign/internal/rollout/inplace"
-	"github.com/countersign/countersign/internal/rollout/internal/text"
+	"github.com/countersign/countersign/internal/rollout/text"
 	"github.com/countersign/countersign/internal/rollout/world"
 	"github.com/countersign/countersign/internal/text/wording"
 	"github.com/countersign/countersign/internal/workload/hook"
@@ -31,7 +31,7 @@ import (
 // Such a workload runs only while the gate is open. It is also new if it was blue/green before.
 
 // newInPlace returns the in-place Deployments of the spec that the active revision lacks, and that can run beside all present Pods.
-func (c *State) newInPlace() (workloads []v1alpha2.Workload) {
+func (c *Candidate) newInPlace() (workloads []v1alpha2.Workload) {
 	var running []v1alpha2.Workload
 	if active := c.promoted.Active; active != nil {
 		running = c.in.WorkloadsOf(&active.RevisionStatus)
@@ -55,7 +55,7 @@ func (c *State) newInPlace() (workloads []v1alpha2.Workload) {
 }
 
 // takesOverTraffic reports whether the promotion switches a Service from other Pods to a new workload.
-func (c *State) takesOverTraffic(workload v1alpha2.Workload) bool {
+func (c *Candidate) takesOverTraffic(workload v1alpha2.Workload) bool {
 	return slices.ContainsFunc(c.in.Services, func(svc world.Service) bool {
 		selectsOtherSlot := svc.Slot() != workload.Slot(v1alpha2.Blue) && c.in.Instance(svc.Slot()).Exists
 		hasOtherPods := svc.Color != "" || selectsOtherSlot || len(c.in.SourceOf(workload.Name).ReplicaSets) > 0
@@ -64,7 +64,7 @@ func (c *State) takesOverTraffic(workload v1alpha2.Workload) bool {
 }
 
 // mayBeNeeded reports whether other Pods can call a new workload, and get no answer until it starts.
-func (c *State) mayBeNeeded(workload v1alpha2.Workload) bool {
+func (c *Candidate) mayBeNeeded(workload v1alpha2.Workload) bool {
 	if c.in.OldPodsRemain(&workload) || c.takesOverTraffic(workload) {
 		return false
 	}
@@ -77,7 +77,7 @@ func (c *State) mayBeNeeded(workload v1alpha2.Workload) bool {
 }
 
 // inPlaceMayPrecedeNextJob keeps the order of Helm, which starts a new Deployment after its pre-upgrade hooks, and before the others.
-func (c *State) inPlaceMayPrecedeNextJob() bool {
+func (c *Candidate) inPlaceMayPrecedeNextJob() bool {
 	next := c.nextJob()
 	return next == nil || slices.ContainsFunc(c.in.Hooks.Referenced, func(stored hook.Stored) bool {
 		return stored.IsAfterUpgrade && next.JobRef.Matches(stored.Job)
@@ -85,7 +85,7 @@ func (c *State) inPlaceMayPrecedeNextJob() bool {
 }
 
 // runNewInPlaceIfPermitted starts the new workloads that cannot wait for the promotion, and ends them when the gate closes.
-func (c *State) runNewInPlaceIfPermitted(permits Permits) {
+func (c *Candidate) runNewInPlaceIfPermitted(permits Permits) {
 	if c.Status == nil || c.traffic.IsSwitching() {
 		return
 	}
@@ -110,7 +110,7 @@ func (c *State) runNewInPlaceIfPermitted(permits Permits) {
 	}
 }
 
-func (c *State) startInPlace(name string, permit effect.VerifyGate) {
+func (c *Candidate) startInPlace(name string, permit effect.VerifyGate) {
 	content := &c.in.StoredRevision(c.Status.Digest).Revision
 	write, isNeeded := inplace.StartBeforeSwitch(c.in, c.promoted.Active, content, content.Workload(name))
 	if !isNeeded {
@@ -126,7 +126,7 @@ func (c *State) startInPlace(name string, permit effect.VerifyGate) {
 
 // endStartedWorkloads deletes the workloads that have started for a candidate. The status names each of them until it is gone, or until a
 // rollback has made it a workload of the active revision.
-func (c *State) endStartedWorkloads() {
+func (c *Candidate) endStartedWorkloads() {
 	var remaining []string
 	for _, name := range c.Status.StartedWorkloads {
 		isActive := slices.ContainsFunc(c.inPlace, func(entry v1alpha2.InPlaceStatus) bool {
@@ -140,14 +140,14 @@ func (c *State) endStartedWorkloads() {
 	c.Status.StartedWorkloads = remaining
 }
 
-func (c *State) inPlaceDeployment(name string) *world.Instance {
+func (c *Candidate) inPlaceDeployment(name string) *world.Instance {
 	return c.in.Instance(v1alpha2.Slot{Kind: v1alpha2.Deployment, Workload: name})
 }
 
 // A new workload may crash until the Pods that it calls are ready, so only its third exit halts the candidate.
 const exitsBeforeHalt = 3
 
-func (c *State) haltIfInPlaceFails(name string) {
+func (c *Candidate) haltIfInPlaceFails(name string) {
 	workload := c.inPlaceDeployment(name)
 	limits := health.Limits{SwitchTime: c.Status.TestTime.Time, ProgressDeadlineSeconds: c.in.Spec.Written.ProgressDeadlineSeconds}
 	pods := health.AssessPods(c.in, health.Workload{Instance: workload, HasService: true}, limits)
@@ -162,7 +162,7 @@ func (c *State) haltIfInPlaceFails(name string) {
 }
 
 // WaitForNewInPlace is nil unless the switch would leave a Service without Pods.
-func (c *State) WaitForNewInPlace() *effect.Wait {
+func (c *Candidate) WaitForNewInPlace() *effect.Wait {
 	for _, workload := range c.newInPlace() {
 		replicas := c.in.Replicas(workload.Name)
 		if !c.takesOverTraffic(workload) || c.inPlaceDeployment(workload.Name).IsComplete(replicas) {
@@ -179,7 +179,7 @@ func (c *State) WaitForNewInPlace() *effect.Wait {
 
 // AdviceOnDependencies is for a candidate whose Pods are not ready. It names what these Pods may need, but do not get before the promotion.
 // It is empty if there is nothing of that kind.
-func (c *State) AdviceOnDependencies() string {
+func (c *Candidate) AdviceOnDependencies() string {
 	if c.Status.ReadyTime != nil {
 		return ""
 	}
@@ -187,7 +187,7 @@ func (c *State) AdviceOnDependencies() string {
 }
 
 // adviceOnHeldWork names what cannot start before the approval.
-func (c *State) adviceOnHeldWork() string {
+func (c *Candidate) adviceOnHeldWork() string {
 	if c.in.StartsAfterApproval() {
 		return ""
 	}
@@ -208,7 +208,7 @@ func (c *State) adviceOnHeldWork() string {
 }
 
 // adviceOnChangedNeighbors names the serving workloads that an unready workload of the candidate can reach only in their active version.
-func (c *State) adviceOnChangedNeighbors() string {
+func (c *Candidate) adviceOnChangedNeighbors() string {
 	unready := c.environment().Find(func(d *world.Instance) bool { return d.Exists && d.Ready < d.Replicas })
 	if unready == nil || c.promoted.Active == nil {
 		return ""

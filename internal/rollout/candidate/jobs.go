@@ -10,14 +10,14 @@ import (
 	"github.com/countersign/countersign/api/v1alpha2"
 	"github.com/countersign/countersign/internal/rollout/checklist"
 	"github.com/countersign/countersign/internal/rollout/effect"
-	"github.com/countersign/countersign/internal/rollout/internal/text"
 	"github.com/countersign/countersign/internal/rollout/jobrun"
+	"github.com/countersign/countersign/internal/rollout/text"
 	"github.com/countersign/countersign/internal/rollout/world"
 	"github.com/countersign/countersign/internal/text/wording"
 )
 
 // runJobChecks creates, starts or reads the Job of each check that is a Job and has no final result.
-func (c *State) runJobChecks(declared []v1alpha2.Check, environment world.Environment) {
+func (c *Candidate) runJobChecks(declared []v1alpha2.Check, environment world.Environment) {
 	cand := c.Status
 	for _, check := range declared {
 		result := cmp.Or(
@@ -52,7 +52,7 @@ func (c *State) runJobChecks(declared []v1alpha2.Check, environment world.Enviro
 }
 
 // waitBeforeJob says why the operator does not start the Job of a check yet, or is empty.
-func (c *State) waitBeforeJob(check v1alpha2.Check, pods []jobrun.Target) string {
+func (c *Candidate) waitBeforeJob(check v1alpha2.Check, pods []jobrun.Target) string {
 	if c.Status.ReadyTime != nil {
 		endOfDelay := c.Status.ReadyTime.Add(world.Seconds(check.InitialDelaySeconds))
 		if !c.out.IsDue(endOfDelay) {
@@ -69,7 +69,7 @@ func (c *State) waitBeforeJob(check v1alpha2.Check, pods []jobrun.Target) string
 }
 
 // describeUnfinishedJob says which check has a Job without a result, or is empty.
-func (c *State) describeUnfinishedJob() string {
+func (c *Candidate) describeUnfinishedJob() string {
 	for _, check := range c.Checks {
 		if check.Digest == c.Status.Digest && check.Job != nil && check.State == v1alpha2.CheckRunning {
 			return fmt.Sprintf("Check %s has no result: %s", check.Name, check.Message)

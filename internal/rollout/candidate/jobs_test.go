@@ -9,13 +9,13 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha2"
 	"github.com/countersign/countersign/internal/rollout/effect"
-	. "github.com/countersign/countersign/internal/rollout/internal/stagetest"
+	. "github.com/countersign/countersign/internal/rollout/stagetest"
 )
 
 func jobGone(p *Case) { p.Jobs = nil }
 
 // stepOfJob returns the state of the check and the main phrase of its message.
-func stepOfJob(p *Case, s *State) string {
+func stepOfJob(p *Case, s *Candidate) string {
 	was := p.PrePromotion[0]
 	s.runJobChecks(p.Release.Spec.Checks.PrePromotion, p.NewestEnvironment(Green))
 	check := s.Checks[0]
@@ -27,7 +27,7 @@ func stepOfJob(p *Case, s *State) string {
 }
 
 func TestRunningAJob(t *testing.T) {
-	ask := func(p *Case, s *State) any { return stepOfJob(p, s) }
+	ask := func(p *Case, s *Candidate) any { return stepOfJob(p, s) }
 	started, suspended := func(p *Case) { p.Jobs[0].Started = true }, func(p *Case) { p.Jobs[0].Suspended = true }
 	notCreated, noPods := All(jobGone, JobNotSeen), func(p *Case) { p.Green.Pods = nil }
 	const again = "CreateJob(green), checks.e2e.job.name=..., checks.e2e.job.run=2, -checks.e2e.job.uid"

@@ -18,8 +18,8 @@ import (
 	"github.com/countersign/countersign/internal/revision/pin"
 	"github.com/countersign/countersign/internal/revision/resolved"
 	"github.com/countersign/countersign/internal/rollout/effect"
-	"github.com/countersign/countersign/internal/rollout/internal/text"
 	"github.com/countersign/countersign/internal/rollout/jobrun"
+	"github.com/countersign/countersign/internal/rollout/text"
 	"github.com/countersign/countersign/internal/rollout/world"
 	"github.com/countersign/countersign/internal/text/wording"
 )
@@ -55,33 +55,33 @@ type pinJob struct {
 }
 
 // unresolvedTags returns the tags of a spec that the images of the candidate lack.
-func (c *State) unresolvedTags(spec resolved.Spec) []string {
+func (c *Candidate) unresolvedTags(spec resolved.Spec) []string {
 	return imageref.UnresolvedTags(spec, c.Status.Images)
 }
 
 // unresolvedTagsOfColor returns those that a first Pod can resolve.
-func (c *State) unresolvedTagsOfColor() []string {
+func (c *Candidate) unresolvedTagsOfColor() []string {
 	return c.unresolvedTags(resolved.Spec{Workloads: c.in.Spec.BlueGreen()})
 }
 
 // awaitsFirstPinJobs reports whether the candidate gets no Deployment and no digest yet, because its Jobs have neither ended nor failed.
-func (c *State) awaitsFirstPinJobs() bool {
+func (c *Candidate) awaitsFirstPinJobs() bool {
 	return c.matchesSpec() && c.Status.Digest == "" && !c.Status.PinJobFailed && len(c.unresolvedTags(c.in.Spec)) > 0
 }
 
 // HasUnresolvedTag reports whether approvals cannot promote the candidate, because a failed Job has left a tag unresolved.
 // A candidate that got its digest from version 0.4.0 has no PinJobFailed, so that an upgrade invalidates no approval.
-func (c *State) HasUnresolvedTag() bool {
+func (c *Candidate) HasUnresolvedTag() bool {
 	return c.matchesSpec() && c.Status.PinJobFailed && !c.IsReinstating() && len(c.unresolvedTags(c.in.Spec)) > 0
 }
 
 // needsPinJobs reports whether the candidate waits for the first try of its Jobs, or for a retry.
-func (c *State) needsPinJobs() bool {
+func (c *Candidate) needsPinJobs() bool {
 	return c.awaitsFirstPinJobs() || (c.HasUnresolvedTag() && !c.mustKeepDigest())
 }
 
 // isLeftToFirstPod reports whether a Pod of package pin needs no retry, because a first Pod resolves its remaining tags.
-func (c *State) isLeftToFirstPod(pod corev1.PodSpec) bool {
+func (c *Candidate) isLeftToFirstPod(pod corev1.PodSpec) bool {
 	ofColor := c.unresolvedTagsOfColor()
 	others := slices.DeleteFunc(c.unresolvedTags(c.in.Spec), func(tag string) bool { return slices.Contains(ofColor, tag) })
 	return c.Status.PinJobFailed && !c.in.StartsAfterApproval() && !pullsAny(pod, others)
@@ -92,7 +92,7 @@ func pullsAny(pod corev1.PodSpec, tags []string) bool {
 }
 
 // mustKeepDigest reports whether a new digest would end a break-glass request or a veto.
-func (c *State) mustKeepDigest() bool {
+func (c *Candidate) mustKeepDigest() bool {
 	if c.Status.Digest == "" {
 		return false
 	}
@@ -102,7 +102,7 @@ func (c *State) mustKeepDigest() bool {
 
 // NeedsPinJob reports whether the candidate still depends on a Job. To retry a failed Job, stage retention deletes it, and
 // runPinJobs creates it again.
-func (c *State) NeedsPinJob(name string) bool {
+func (c *Candidate) NeedsPinJob(name string) bool {
 	return slices.ContainsFunc(c.readPinJobs(), func(job pinJob) bool {
 		isDueForRetry := job.hasFailed && job.stored != nil && c.in.HasPassed(c.retryTime(job.stored))
 		return slices.Contains(job.names, name) && c.Status.Halted == nil && !isDueForRetry
@@ -110,13 +110,13 @@ func (c *State) NeedsPinJob(name string) bool {
 }
 
 // retryTime doubles the delay with each try. The Jobs of a candidate start after 0, 30, 60, 120 and 240 seconds, for example.
-func (c *State) retryTime(job *world.Job) time.Time {
+func (c *Candidate) retryTime(job *world.Job) time.Time {
 	delay := job.CreationTime.Sub(c.Status.StartTime.Time)
 	return job.CreationTime.Add(min(max(delay, minPinRetryDelay), maxPinRetryDelay))
 }
 
 // WaitForFirstPinJobs says that the candidate waits for the first try of its Jobs, or is nil.
-func (c *State) WaitForFirstPinJobs() *effect.Wait {
+func (c *Candidate) WaitForFirstPinJobs() *effect.Wait {
 	if !c.awaitsFirstPinJobs() || !c.MayChangeIdleColor() {
 		return nil
 	}
@@ -125,13 +125,13 @@ func (c *State) WaitForFirstPinJobs() *effect.Wait {
 
 // WaitForUnresolvedTag describes HasUnresolvedTag. It does not name the failure of the last Job, because each retry would then
 // change the status twice.
-func (c *State) WaitForUnresolvedTag() *effect.Wait {
+func (c *Candidate) WaitForUnresolvedTag() *effect.Wait {
 	const problem = "a node to report the digest of image %s (add the digest to the image, or find the cause: %s)"
 	return effect.WaitFor(problem, c.unresolvedTags(c.in.Spec)[0], c.describePinJobsCommand()).By(v1alpha2.ActorAuthors).
 		Advise("The Job that resolves the tag has lost its Pod, or gets none. The operator retries it. Approvals count only afterward")
 }
 
-func (c *State) describePinJobsCommand() string {
+func (c *Candidate) describePinJobsCommand() string {
 	return fmt.Sprintf("kubectl describe jobs,pods -l %s -n %s", v1alpha2.PinLabel, c.in.Release.Namespace)
 }
 
@@ -145,7 +145,7 @@ func pinTroubleSuffix(jobs []pinJob) string {
 }
 
 // pinTags runs the Jobs, and gives the tags of the candidate the digests that they show.
-func (c *State) pinTags() {
+func (c *Candidate) pinTags() {
 	jobs := c.readPinJobs()
 	if slices.ContainsFunc(jobs, func(job pinJob) bool { return job.hasFailed }) {
 		c.Status.PinJobFailed = true
@@ -161,7 +161,7 @@ func (c *State) pinTags() {
 }
 
 // addImagesOfPinJobs also withdraws the digest of the candidate, if it does not cover the new images.
-func (c *State) addImagesOfPinJobs(jobs []pinJob) {
+func (c *Candidate) addImagesOfPinJobs(jobs []pinJob) {
 	var images []string
 	for _, job := range jobs {
 		images = append(images, job.images...)
@@ -180,7 +180,7 @@ func (c *State) addImagesOfPinJobs(jobs []pinJob) {
 }
 
 // addImages resolves more tags. A tag that is already resolved stays as it is, and an attested digest has priority.
-func (c *State) addImages(images []string) {
+func (c *Candidate) addImages(images []string) {
 	unresolved := c.unresolvedTags(c.in.Spec)
 	images = slices.DeleteFunc(c.in.PinAttested(images), func(image string) bool {
 		tag, _, _ := strings.Cut(image, "@")
@@ -191,7 +191,7 @@ func (c *State) addImages(images []string) {
 
 // pinWhileWaiting runs the Jobs while the candidate waits for the rest of its apply or for an observation. They run no code, and
 // replace no Pod.
-func (c *State) pinWhileWaiting() {
+func (c *Candidate) pinWhileWaiting() {
 	if !c.MayContinue() || c.promoted.TargetIsReapplied || c.traffic.IsSwitching() {
 		return
 	}
@@ -205,7 +205,7 @@ func (c *State) pinWhileWaiting() {
 
 // tagThatNeedsDigest returns a tag without a digest that no Pod of the application may resolve, or is empty. An imported image is
 // no exception here.
-func (c *State) tagThatNeedsDigest() string {
+func (c *Candidate) tagThatNeedsDigest() string {
 	var spec resolved.Spec
 	switch {
 	case c.IsReinstating():
@@ -221,7 +221,7 @@ func (c *State) tagThatNeedsDigest() string {
 }
 
 // reportMovingTags blocks a candidate that can get no digest, and warns of an unresolved tag that does not prevent the promotion.
-func (c *State) reportMovingTags() {
+func (c *Candidate) reportMovingTags() {
 	const cannotPin = "The operator cannot pin image %s before the approval, because the node reports no digest for it"
 	unresolved := c.unresolvedTags(c.in.Spec)
 	tag := c.tagThatNeedsDigest()
@@ -238,7 +238,7 @@ func (c *State) reportMovingTags() {
 }
 
 // runPinJobs creates the missing Jobs. If a node cannot pull an image on the first try, it halts the candidate at the progress deadline.
-func (c *State) runPinJobs() {
+func (c *Candidate) runPinJobs() {
 	seconds := c.in.Spec.Written.ProgressDeadlineSeconds
 	jobs := c.readPinJobs()
 	for _, job := range jobs {
@@ -264,7 +264,7 @@ func (c *State) runPinJobs() {
 }
 
 // readPinJobs reads the Jobs for the unresolved tags. If Kubernetes rejects a Pod, another Job tries the next size.
-func (c *State) readPinJobs() (jobs []pinJob) {
+func (c *Candidate) readPinJobs() (jobs []pinJob) {
 	if !c.needsPinJobs() {
 		return nil
 	}
@@ -291,7 +291,7 @@ func (c *State) readPinJobs() (jobs []pinJob) {
 
 // judgePinJob returns the images that the Pod of a Job reports, or whether it will report none. A Pod that has ended without a report
 // proves nothing, because users can delete it, or have it evicted.
-func (c *State) judgePinJob(job *world.Job, pod corev1.PodSpec) (images []string, hasFailed bool) {
+func (c *Candidate) judgePinJob(job *world.Job, pod corev1.PodSpec) (images []string, hasFailed bool) {
 	if job == nil {
 		return nil, c.in.DeniedWrite != ""
 	}
@@ -309,7 +309,7 @@ func (c *State) judgePinJob(job *world.Job, pod corev1.PodSpec) (images []string
 
 // newPinJob names a Job after its Pod and the number of the candidate. So each new candidate asks the registry again, but the
 // further writes of one apply do not.
-func (c *State) newPinJob(pod corev1.PodSpec) effect.CreatePinJob {
+func (c *Candidate) newPinJob(pod corev1.PodSpec) effect.CreatePinJob {
 	content, _ := json.Marshal(pod) // A Pod comes from JSON.
 	run := jobrun.Run{
 		Release: c.in.Release.Name,

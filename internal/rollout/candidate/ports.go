@@ -19,7 +19,7 @@ import (
 // testConnections finds faults that would otherwise show only after the switch. The candidate has to serve the target
 // ports of its Services, and the postPromotion checks have to connect to it. A problem halts nothing, because the
 // application may still start, and because the network can be the cause.
-func (c *State) testConnections(environment world.Environment) {
+func (c *Candidate) testConnections(environment world.Environment) {
 	for _, service := range c.in.SpecServices() {
 		deployment := environment.Find(func(d *world.Instance) bool { return d.Slot.Workload == service.Workload })
 		for _, port := range c.in.ApprovedPorts(service) {
@@ -39,7 +39,7 @@ func (c *State) testConnections(environment world.Environment) {
 }
 
 // testTargetPort reports a fault if the Pods of the candidate do not listen on the target port of a Service.
-func (c *State) testTargetPort(deployment *world.Instance, service string, port corev1.ServicePort) {
+func (c *Candidate) testTargetPort(deployment *world.Instance, service string, port corev1.ServicePort) {
 	pod := deployment.Template.Spec
 	reportNotServed := func(why string) {
 		c.out.Alarm(v1alpha2.ReasonPortNotServed,
@@ -82,7 +82,7 @@ func (c *State) testTargetPort(deployment *world.Instance, service string, port 
 }
 
 // tryToConnect asks for a check to run against the Pods of the candidate, without a delay. It returns the result so far.
-func (c *State) tryToConnect(deployment *world.Instance, check v1alpha2.Check, ignoredFaults world.CheckFault) world.CheckResult {
+func (c *Candidate) tryToConnect(deployment *world.Instance, check v1alpha2.Check, ignoredFaults world.CheckFault) world.CheckResult {
 	check.InitialDelaySeconds = 0
 	check.SuccessThreshold = 1
 	run := effect.CheckRun{
@@ -98,7 +98,7 @@ func (c *State) tryToConnect(deployment *world.Instance, check v1alpha2.Check, i
 }
 
 // reportUnreachableChecks reports a fault for each check of this decision that needs an answer, and cannot reach the candidate.
-func (c *State) reportUnreachableChecks() {
+func (c *Candidate) reportUnreachableChecks() {
 	for _, run := range c.out.CheckRuns {
 		result := run.Result(c.in)
 		needsAnswer := run.IgnoredFaults&world.Silence == 0

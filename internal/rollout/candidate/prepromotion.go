@@ -14,14 +14,14 @@ import (
 	"github.com/countersign/countersign/api/v1alpha2"
 	"github.com/countersign/countersign/internal/revision/prepromotion"
 	"github.com/countersign/countersign/internal/rollout/effect"
-	"github.com/countersign/countersign/internal/rollout/internal/text"
+	"github.com/countersign/countersign/internal/rollout/text"
 	"github.com/countersign/countersign/internal/rollout/world"
 	"github.com/countersign/countersign/internal/text/wording"
 )
 
 // readJobResults copies the state of the latest pre-promotion Job to the status, also if its candidate is gone.
 // It halts the candidate if one of its Jobs fails.
-func (c *State) readJobResults() {
+func (c *Candidate) readJobResults() {
 	// A Job that does not exist yet will never run if its candidate is gone or halted.
 	c.PrePromotionJobs = slices.DeleteFunc(c.PrePromotionJobs, func(listed v1alpha2.PrePromotionJobStatus) bool {
 		neverRan := listed.State == v1alpha2.JobPending && listed.Job.Run == 0
@@ -72,7 +72,7 @@ func (c *State) readJobResults() {
 
 // repeatJob replaces a Job after its Pod was deleted or evicted. So the drain of a node costs no votes. The new Job starts
 // like the first one, only while the gate is open.
-func (c *State) repeatJob(job *v1alpha2.PrePromotionJobStatus) {
+func (c *Candidate) repeatJob(job *v1alpha2.PrePromotionJobStatus) {
 	runs := max(job.Job.Run, 1)
 	if runs == effect.MaxJobRuns || !c.AwaitsJob(job) {
 		c.failJob(job, v1alpha2.JobUnknown, describeInterruption(job), "")
@@ -94,7 +94,7 @@ const usualInitTime = 15 * time.Second
 
 // JobTrouble says why a started pre-promotion Job does not run, and how to stop it. Such a Job needs no deadline, so it could
 // otherwise keep the next revision waiting forever.
-func (c *State) JobTrouble(job *world.Job) string {
+func (c *Candidate) JobTrouble(job *world.Job) string {
 	deletePod := fmt.Sprintf("To stop it, abort or apply a fix, and run: kubectl delete pod -n %s -l %s=%s",
 		c.in.Release.Namespace, v1alpha2.JobLabel, job.Name)
 	switch {
@@ -129,7 +129,7 @@ func describeJobFailure(item *v1alpha2.PrePromotionJobStatus, job *world.Job) st
 }
 
 // failJob ends a Job without success. Logs can hold secrets, and events leave the cluster, so only the status gets the logs.
-func (c *State) failJob(job *v1alpha2.PrePromotionJobStatus, state v1alpha2.JobState, why, logs string) {
+func (c *Candidate) failJob(job *v1alpha2.PrePromotionJobStatus, state v1alpha2.JobState, why, logs string) {
 	if logs != "" {
 		logs = "Its last log lines: " + text.Clip(logs, 512)
 	}
@@ -146,13 +146,13 @@ func (c *State) failJob(job *v1alpha2.PrePromotionJobStatus, state v1alpha2.JobS
 }
 
 // AwaitsJob reports whether a pre-promotion Job belongs to a candidate that can still be promoted.
-func (c *State) AwaitsJob(job *v1alpha2.PrePromotionJobStatus) bool {
+func (c *Candidate) AwaitsJob(job *v1alpha2.PrePromotionJobStatus) bool {
 	return c.Status != nil && c.Status.Digest == job.Digest && c.Status.Halted == nil && !c.in.IsDeleting()
 }
 
 // OwnJobs returns the pre-promotion Jobs in the status if they are those of the candidate. It is nil until the candidate starts its
 // first one.
-func (c *State) OwnJobs() []v1alpha2.PrePromotionJobStatus {
+func (c *Candidate) OwnJobs() []v1alpha2.PrePromotionJobStatus {
 	if len(c.PrePromotionJobs) == 0 || c.Status == nil || c.PrePromotionJobs[0].Digest != c.Status.Digest {
 		return nil
 	}
@@ -161,7 +161,7 @@ func (c *State) OwnJobs() []v1alpha2.PrePromotionJobStatus {
 
 // nextJob returns the first Job of the spec that has not succeeded for the candidate, or nil. A reinstatement runs no Jobs,
 // because they succeeded before the promotion.
-func (c *State) nextJob() *v1alpha2.PrePromotionJob {
+func (c *Candidate) nextJob() *v1alpha2.PrePromotionJob {
 	if c.IsReinstating() {
 		return nil
 	}
@@ -174,20 +174,20 @@ func (c *State) nextJob() *v1alpha2.PrePromotionJob {
 }
 
 // JobsDone reports whether no pre-promotion Job blocks the promotion.
-func (c *State) JobsDone() bool { return c.nextJob() == nil }
+func (c *Candidate) JobsDone() bool { return c.nextJob() == nil }
 
 // IsRunningJobs reports whether the candidate has started its pre-promotion Jobs, and has not finished them.
-func (c *State) IsRunningJobs() bool { return len(c.OwnJobs()) > 0 && !c.JobsDone() }
+func (c *Candidate) IsRunningJobs() bool { return len(c.OwnJobs()) > 0 && !c.JobsDone() }
 
 // JobRuns reports whether one of the candidate's pre-promotion Jobs has started, and has not finished.
-func (c *State) JobRuns() bool {
+func (c *Candidate) JobRuns() bool {
 	jobs := c.OwnJobs()
 	return len(jobs) > 0 && jobs[len(jobs)-1].State == v1alpha2.JobRunning
 }
 
 // UnfinishedJob returns a pre-promotion Job that runs or can still start, other than the Job with the name in except. The Job may be
 // that of an earlier candidate, or of a deleted Release with the same name.
-func (c *State) UnfinishedJob(except string) *world.Job {
+func (c *Candidate) UnfinishedJob(except string) *world.Job {
 	return world.Find(c.in.Jobs, func(job *world.Job) bool {
 		isOtherJob := job.PrePromotionJob != "" && !job.Foreign && job.Name != except
 		willNeverStart := job.Suspended && job.Terminating
@@ -197,7 +197,7 @@ func (c *State) UnfinishedJob(except string) *world.Job {
 
 // runJobsIfPermitted runs the next Job of the candidate. permit is nil while the gate is closed for Jobs. After the last
 // pre-promotion Job, the candidate scales to full size immediately, so that its checks run only once more.
-func (c *State) runJobsIfPermitted(permit *effect.VerifyGate) {
+func (c *Candidate) runJobsIfPermitted(permit *effect.VerifyGate) {
 	if permit == nil {
 		return
 	}
@@ -215,7 +215,7 @@ func (c *State) runJobsIfPermitted(permit *effect.VerifyGate) {
 //
 // A migration must not run twice, even if the operator crashes and the Job is deleted. So the start takes two decisions.
 // The first creates the Job suspended. The second stores the UID of that Job in the status, and then lets the Job run.
-func (c *State) runPrePromotionJob(item *v1alpha2.PrePromotionJob, permit effect.Action) {
+func (c *Candidate) runPrePromotionJob(item *v1alpha2.PrePromotionJob, permit effect.Action) {
 	plan := c.planPrePromotionJob(item)
 	job := plan.NewJobStatus(&c.in.Release, 0)
 	if listed := world.Find(c.OwnJobs(), func(s *v1alpha2.PrePromotionJobStatus) bool { return s.Name == item.Name }); listed != nil {
@@ -251,7 +251,7 @@ func (c *State) runPrePromotionJob(item *v1alpha2.PrePromotionJob, permit effect
 }
 
 // planPrePromotionJob describes a pre-promotion Job with the images and the configuration of the candidate.
-func (c *State) planPrePromotionJob(job *v1alpha2.PrePromotionJob) effect.JobPlan {
+func (c *Candidate) planPrePromotionJob(job *v1alpha2.PrePromotionJob) effect.JobPlan {
 	spec, _ := prepromotion.Of(c.in.Spec, job) // A problem would have blocked the candidate.
 	return effect.JobPlan{CreateJob: effect.CreateJob{
 		Task:        world.Task{PrePromotionJob: job.Name, Digest: c.Status.Digest},
@@ -266,7 +266,7 @@ func (c *State) planPrePromotionJob(job *v1alpha2.PrePromotionJob) effect.JobPla
 
 // ensureJobIsListed returns the entry of a Job in the status, and adds it if it is new. The first Job of a candidate
 // replaces the Jobs of an earlier digest.
-func (c *State) ensureJobIsListed(item *v1alpha2.PrePromotionJob, job v1alpha2.JobStatus) *v1alpha2.PrePromotionJobStatus {
+func (c *Candidate) ensureJobIsListed(item *v1alpha2.PrePromotionJob, job v1alpha2.JobStatus) *v1alpha2.PrePromotionJobStatus {
 	if c.OwnJobs() == nil {
 		c.PrePromotionJobs = nil
 		c.restartChecks() // The earlier results are about the data before the Jobs.
@@ -288,7 +288,7 @@ func (c *State) ensureJobIsListed(item *v1alpha2.PrePromotionJob, job v1alpha2.J
 }
 
 // JobPhrase names the pre-promotion Job that the Release waits for, in any phase. It is empty if there is no such Job.
-func (c *State) JobPhrase() string {
+func (c *Candidate) JobPhrase() string {
 	if jobs := c.OwnJobs(); len(jobs) > 0 {
 		item := jobs[len(jobs)-1]
 		detail := ""
@@ -315,7 +315,7 @@ func (c *State) JobPhrase() string {
 }
 
 // WaitForJobs waits for the pre-promotion Jobs that have not succeeded for the candidate. It is nil if there are none.
-func (c *State) WaitForJobs() *effect.Wait {
+func (c *Candidate) WaitForJobs() *effect.Wait {
 	next := c.nextJob()
 	if next == nil {
 		return nil

@@ -18,7 +18,7 @@ const attestationReadDelay = time.Second
 
 // updateProvenance writes to the status what the attestations say about the candidate. It never removes a contributor,
 // so an author cannot become an approver by deleting an attestation.
-func (c *State) updateProvenance() {
+func (c *Candidate) updateProvenance() {
 	if !c.matchesSpec() {
 		return
 	}
@@ -39,7 +39,7 @@ func (c *State) updateProvenance() {
 // judgeCodeReviews says whether code reviews can replace the votes for the candidate. It returns nil if no rule accepts code reviews.
 // Package provenance judges the images and the manifests. The cases here are about everything else that differs from the
 // active revision.
-func (c *State) judgeCodeReviews() *v1alpha2.CodeReviews {
+func (c *Candidate) judgeCodeReviews() *v1alpha2.CodeReviews {
 	if !slices.ContainsFunc(c.in.Policies, approval.Policy.AcceptsReviews) {
 		return nil
 	}
@@ -58,7 +58,7 @@ func (c *State) judgeCodeReviews() *v1alpha2.CodeReviews {
 }
 
 // describeUnseenChange describes a change that the reviewers may not have seen, or is empty.
-func (c *State) describeUnseenChange() string {
+func (c *Candidate) describeUnseenChange() string {
 	active := c.promoted.Active
 	git := c.in.FromGit(active, approval.TrustedForReviews(c.in.Policies))
 	for _, changed := range c.in.ChangedConfig(active) {
@@ -70,7 +70,7 @@ func (c *State) describeUnseenChange() string {
 }
 
 // whyVotesAreRequired says why no code review is enough for the candidate, or is empty.
-func (c *State) whyVotesAreRequired() string {
+func (c *Candidate) whyVotesAreRequired() string {
 	rejectedHashes := slices.Collect(maps.Values(c.in.Release.Status.Rejected))
 	isOtherRevision := func(hash string) bool { return hash != c.Status.RevisionHash }
 	switch {

@@ -11,7 +11,7 @@ import (
 	"github.com/countersign/countersign/api/v1alpha2"
 	"github.com/countersign/countersign/internal/approval"
 	"github.com/countersign/countersign/internal/rollout/effect"
-	"github.com/countersign/countersign/internal/rollout/internal/text"
+	"github.com/countersign/countersign/internal/rollout/text"
 	"github.com/countersign/countersign/internal/rollout/world"
 	"github.com/countersign/countersign/internal/text/wording"
 )
@@ -24,21 +24,21 @@ const reinstateWindow = 24 * time.Hour
 const reinstateAttemptOffset = 1000
 
 // rememberRolledBackRevision stores the revision that a rollback replaced. People can reinstate it once for each promotion.
-func (c *State) rememberRolledBackRevision(failed *v1alpha2.ActiveStatus, rollback *v1alpha2.SwitchStatus) {
+func (c *Candidate) rememberRolledBackRevision(failed *v1alpha2.ActiveStatus, rollback *v1alpha2.SwitchStatus) {
 	c.RolledBack = &v1alpha2.RolledBackStatus{
 		RevisionStatus: failed.RevisionStatus,
 		Time:           c.in.Timestamp(),
 		Evidence:       rollback.Evidence,
 		Requested:      rollback.Request != "",
 	}
-	if !failed.Restored {
+	if !failed.Reinstated {
 		c.RolledBack.ReinstateDeadline = world.WholeSeconds(c.in.Now.Add(reinstateWindow))
 	}
 }
 
 // IsReinstating reports whether the candidate is the revision that was rolled back, and a user has reinstated it. The
 // candidate then keeps its approved digest, and needs no votes.
-func (c *State) IsReinstating() bool {
+func (c *Candidate) IsReinstating() bool {
 	reinstatementIsRequested := c.RolledBack != nil && c.RolledBack.RequestedBy != ""
 	return reinstatementIsRequested && c.Status != nil && c.Status.Digest == c.RolledBack.Digest && c.Status.Halted == nil
 }
@@ -46,7 +46,7 @@ func (c *State) IsReinstating() bool {
 // Each person has one vote on a Release, so their next vote replaces a veto.
 // forbidReinstatementIfVetoed stores a veto on the revision that was
 // rolled back. That revision can then return only as a new candidate.
-func (c *State) forbidReinstatementIfVetoed() {
+func (c *Candidate) forbidReinstatementIfVetoed() {
 	rolledBack := c.RolledBack
 	if !rolledBack.MayBeReinstated(c.in.Now) || c.traffic.IsSwitching() || !c.hasRejection() {
 		return
@@ -70,7 +70,7 @@ func (c *State) forbidReinstatementIfVetoed() {
 
 // reinstateIfRequested makes the revision that was rolled back the candidate again, if the reinstate annotation names it. The operator
 // then deploys and tests it like each candidate, but needs no votes. The reinstatement ends if its request no longer counts.
-func (c *State) reinstateIfRequested() {
+func (c *Candidate) reinstateIfRequested() {
 	rolledBack := c.RolledBack
 	if rolledBack == nil || c.traffic.IsSwitching() {
 		return
@@ -116,7 +116,7 @@ func (c *State) reinstateIfRequested() {
 }
 
 // startReinstatement gives the candidate the identity of the revision that was rolled back.
-func (c *State) startReinstatement(requester string) {
+func (c *Candidate) startReinstatement(requester string) {
 	rolledBack := c.RolledBack
 	rolledBack.RequestedBy = requester
 
@@ -136,21 +136,21 @@ func (c *State) startReinstatement(requester string) {
 		requester, wording.ShortDigest(rolledBack.Digest), cand.Color))
 }
 
-func (c *State) haltReinstatement(why string) {
+func (c *Candidate) haltReinstatement(why string) {
 	c.haltCandidate(v1alpha2.ReasonRolledBack, text.Sentences(why, adviceAfterRollback))
 }
 
 // A person can request the reinstatement first, and apply the spec of that revision afterward. specHasJustReturned reports whether that
 // apply has only just happened. The reinstatement then waits for the rest of the apply, and until the status no longer has the
 // replaced candidate.
-func (c *State) specHasJustReturned() bool {
+func (c *Candidate) specHasJustReturned() bool {
 	stored := c.in.Release.Status.Candidate
 	replacesStored := stored != nil && stored.RevisionHash != c.Status.RevisionHash
 	return c.WaitsForRestOfApply() || replacesStored
 }
 
 // reinstateBlocker says why the operator cannot reinstate the revision. It is empty if the operator can.
-func (c *State) reinstateBlocker(requester string) (blocker, advice string) {
+func (c *Candidate) reinstateBlocker(requester string) (blocker, advice string) {
 	rolledBack := c.RolledBack
 	portHashes := c.in.PortHashes(c.in.SpecServices())
 	hasOtherPorts := func(ref v1alpha2.ServiceRef) bool { return portHashes[ref.Name] != rolledBack.PortHashes[ref.Name] }
@@ -174,7 +174,7 @@ func (c *State) reinstateBlocker(requester string) (blocker, advice string) {
 
 // ReinstatesWithOtherPorts reports whether a reinstatement would give a Service ports that the rolled-back revision did not have.
 // The operator does not compute the digest of a reinstatement again, so the digest would not show that change.
-func (c *State) ReinstatesWithOtherPorts() bool {
+func (c *Candidate) ReinstatesWithOtherPorts() bool {
 	return c.IsReinstating() && slices.ContainsFunc(c.in.Services, func(svc world.Service) bool {
 		return c.in.AwaitsPorts(&svc) && c.in.PortHashes(c.in.SpecServices())[svc.Name] != c.RolledBack.PortHashes[svc.Name]
 	})

@@ -14,7 +14,7 @@ import (
 	"github.com/countersign/countersign/internal/approval/authors"
 	"github.com/countersign/countersign/internal/rollout/apply"
 	"github.com/countersign/countersign/internal/rollout/effect"
-	"github.com/countersign/countersign/internal/rollout/internal/text"
+	"github.com/countersign/countersign/internal/rollout/text"
 	"github.com/countersign/countersign/internal/rollout/world"
 	"github.com/countersign/countersign/internal/workload/pruning"
 )
@@ -32,7 +32,7 @@ import (
 //	10:00:12  green has the template  the next decision computes the digest, and people can vote
 //
 // Another write at 10:00:20 makes revision 6. The authors of a replaced candidate are always authors of the next one.
-func (c *State) selectCandidate() {
+func (c *Candidate) selectCandidate() {
 	// The person who wrote a spec with a fault is an author too, so this comes before the first return.
 	if c.Status != nil {
 		c.addAuthorsOfSpec(c.Status)
@@ -61,7 +61,7 @@ func (c *State) selectCandidate() {
 
 // selectRollbackTarget handles an apply of the previous revision, which requests a rollback. The candidate only stands for
 // that request. It gets no digest, because a rollback needs no votes.
-func (c *State) selectRollbackTarget() {
+func (c *Candidate) selectRollbackTarget() {
 	if c.matchesSpec() {
 		return
 	}
@@ -71,7 +71,7 @@ func (c *State) selectRollbackTarget() {
 
 // replaceWithinApply handles a further write of the same apply. The new candidate gets the number of the replaced candidate,
 // because no digest has that number yet.
-func (c *State) replaceWithinApply() {
+func (c *Candidate) replaceWithinApply() {
 	c.revisionNumber-- // replaceCandidate counts it up again
 	c.replaceCandidate()
 	if warning := c.in.IrreversibleWarning(); warning != "" {
@@ -80,7 +80,7 @@ func (c *State) replaceWithinApply() {
 }
 
 // selectNewRevision makes the spec a candidate with the next number, and announces it.
-func (c *State) selectNewRevision() {
+func (c *Candidate) selectNewRevision() {
 	hadNoCandidate := c.Status == nil
 	c.replaceCandidate()
 	message := fmt.Sprintf("The operator prepares revision %d%s", c.Status.RevisionNumber, c.in.InColorPhrase(c.Status.Color))
@@ -97,7 +97,7 @@ func (c *State) selectNewRevision() {
 
 // replaceCandidate makes a new candidate from the spec. If there is an earlier candidate, the new one contains its changes,
 // and so inherits its authors. addAuthorsOfObjects decides whether an unknown author stays.
-func (c *State) replaceCandidate() {
+func (c *Candidate) replaceCandidate() {
 	next := c.newCandidate(c.IdleColor())
 	var replacedConfig []v1alpha2.ConfigSnapshot
 	replaced := c.Status
@@ -113,7 +113,7 @@ func (c *State) replaceCandidate() {
 }
 
 // newCandidate takes the next revision number, and returns a candidate for the spec as it is now.
-func (c *State) newCandidate(color v1alpha2.Color) *v1alpha2.CandidateStatus {
+func (c *Candidate) newCandidate(color v1alpha2.Color) *v1alpha2.CandidateStatus {
 	c.revisionNumber++
 	content := c.in.NewestRevision()
 	next := &v1alpha2.CandidateStatus{
@@ -135,7 +135,7 @@ func (c *State) newCandidate(color v1alpha2.Color) *v1alpha2.CandidateStatus {
 
 // noteReservations stores which names the ReleaseIndex has to reserve for the candidate, and which it takes from other Releases. Until
 // the candidate has a digest, a missing workload may only be late.
-func (c *State) noteReservations() {
+func (c *Candidate) noteReservations() {
 	if !c.matchesSpec() || c.Status.Digest == "" {
 		return
 	}
@@ -150,7 +150,7 @@ func (c *State) noteReservations() {
 }
 
 // noteStrandedServices tells the approvers of each Service that the team keeps, although nothing will serve it after the promotion.
-func (c *State) noteStrandedServices() {
+func (c *Candidate) noteStrandedServices() {
 	if !c.matchesSpec() || c.Status.Digest == "" {
 		return
 	}
@@ -172,7 +172,7 @@ func (c *State) noteStrandedServices() {
 
 // WaitsForRestOfApply reports whether the candidate still waits for more changes. One apply writes ConfigMaps, Secrets, Deployments
 // and the Release in any order. Each state in between would replace the previous Pods with a mix that no author intended.
-func (c *State) WaitsForRestOfApply() bool {
+func (c *Candidate) WaitsForRestOfApply() bool {
 	if c.Status == nil || c.Status.Digest != "" || c.Status.Halted != nil {
 		return false
 	}
@@ -180,11 +180,11 @@ func (c *State) WaitsForRestOfApply() bool {
 }
 
 // endOfApply is until when the candidate waits for more changes, or zero.
-func (c *State) endOfApply() time.Time {
+func (c *Candidate) endOfApply() time.Time {
 	return apply.CandidateSettlesAt(c.Status, c.promoted.Active, c.promoted.Previous)
 }
 
 // RequestsRollback reports whether the candidate is the rollback target, and that rollback is not aborted.
-func (c *State) RequestsRollback() bool {
+func (c *Candidate) RequestsRollback() bool {
 	return c.promoted.TargetIsReapplied && c.Status != nil && c.Status.Halted == nil
 }

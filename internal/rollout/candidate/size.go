@@ -12,7 +12,7 @@ import (
 )
 
 // FullReplicas is the number of Pods with which a workload of the candidate is promoted. It is at least 1, because zero Pods pass no check.
-func (c *State) FullReplicas(workload string) int32 { return max(c.in.Replicas(workload), 1) }
+func (c *Candidate) FullReplicas(workload string) int32 { return max(c.in.Replicas(workload), 1) }
 
 // DesiredReplicas is the number of Pods that the candidate should have now. An approval can take days, so spec.previewReplicas
 // lets the candidate wait with fewer Pods. For example, with replicas 10, these are status.candidate.size and the number of Pods:
@@ -24,7 +24,7 @@ func (c *State) FullReplicas(workload string) int32 { return max(c.in.Replicas(w
 //	0                None      0          Full  10, and the checks run for the first time
 //
 // If a policy requires the approval before the start, the last row applies to each value of previewReplicas.
-func (c *State) DesiredReplicas(workload string) int32 {
+func (c *Candidate) DesiredReplicas(workload string) int32 {
 	if c.WaitsForApprovalToStart() {
 		return 0
 	}
@@ -38,7 +38,7 @@ func (c *State) DesiredReplicas(workload string) int32 {
 // RequiredReplicas is the number of available Pods that the candidate needs to continue. A switch needs at least as many
 // as the active revision has. For example, if replicas has just dropped from 12 to 10, the switch waits until the active
 // revision is scaled down too.
-func (c *State) RequiredReplicas(workload string) int32 {
+func (c *Candidate) RequiredReplicas(workload string) int32 {
 	needsFewerPods := c.promoted.Size(c.in)(workload) > c.in.Replicas(workload) // Its replicas have come with its template.
 	if c.Status.Size != v1alpha2.FullSize || needsFewerPods {
 		return c.DesiredReplicas(workload)
@@ -47,16 +47,16 @@ func (c *State) RequiredReplicas(workload string) int32 {
 }
 
 // fullPods and desiredPods are the sums of FullReplicas and DesiredReplicas over the candidate's environment.
-func (c *State) fullPods() int32    { return c.environment().PodsAt(c.FullReplicas) }
-func (c *State) desiredPods() int32 { return c.environment().PodsAt(c.DesiredReplicas) }
+func (c *Candidate) fullPods() int32    { return c.environment().PodsAt(c.FullReplicas) }
+func (c *Candidate) desiredPods() int32 { return c.environment().PodsAt(c.DesiredReplicas) }
 
 // startsAsPreview reports whether spec.previewReplicas limits the Pods that the candidate has before its approval.
-func (c *State) startsAsPreview() bool {
+func (c *Candidate) startsAsPreview() bool {
 	return c.in.Spec.Written.PreviewReplicas != nil && !c.in.StartsAfterApproval() && c.fullPods() > 0
 }
 
 // chooseSize sets the size with which the candidate waits for its approval. See DesiredReplicas for an example.
-func (c *State) chooseSize(environment world.Environment) {
+func (c *Candidate) chooseSize(environment world.Environment) {
 	cand := c.Status
 	// The Pods of the previous revision can already be those of the candidate. A rollback needs all of them.
 	previous := c.promoted.Previous
@@ -81,7 +81,7 @@ func (c *State) chooseSize(environment world.Environment) {
 
 // growToFullSize gives the candidate its full size, and deployToIdleColor then scales its Deployment. The checks run again,
 // unless they have already passed on that many Pods.
-func (c *State) growToFullSize() {
+func (c *Candidate) growToFullSize() {
 	cand := c.Status
 	cand.Size = v1alpha2.FullSize
 	if c.in.Spec.Written.PreviewReplicas != nil { // It grows in spite of that field, so chooseSize must not undo it.
@@ -100,12 +100,12 @@ func (c *State) growToFullSize() {
 }
 
 // HasScaledUp reports whether the candidate was tested with previewReplicas, and has its full size now.
-func (c *State) HasScaledUp() bool {
+func (c *Candidate) HasScaledUp() bool {
 	return c.Status.Attempt > 0 && c.Status.Size == v1alpha2.FullSize && c.startsAsPreview()
 }
 
 // OnAllPodsPhrase marks messages about the repeated checks on all Pods.
-func (c *State) OnAllPodsPhrase() string {
+func (c *Candidate) OnAllPodsPhrase() string {
 	if !c.HasScaledUp() {
 		return ""
 	}
@@ -113,7 +113,7 @@ func (c *State) OnAllPodsPhrase() string {
 }
 
 // describeAvailablePods says how many Pods of the candidate are available.
-func (c *State) describeAvailablePods() string {
+func (c *Candidate) describeAvailablePods() string {
 	if desired := c.desiredPods(); desired < c.fullPods() {
 		return fmt.Sprintf("%d of %d Pods of %s are available. The others start after the approval (previewReplicas)",
 			desired, c.fullPods(), c.Status.Color)
@@ -122,6 +122,6 @@ func (c *State) describeAvailablePods() string {
 }
 
 // WaitForScaleUp waits for the Pods that the candidate gets after its approval.
-func (c *State) WaitForScaleUp() *effect.Wait {
+func (c *Candidate) WaitForScaleUp() *effect.Wait {
 	return effect.NewWait(v1alpha2.BlockerPods, "the candidate to scale up to %d Pods", c.fullPods()).By(v1alpha2.ActorOperator)
 }

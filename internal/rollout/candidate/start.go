@@ -8,7 +8,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha2"
 	"github.com/countersign/countersign/internal/rollout/effect"
-	"github.com/countersign/countersign/internal/rollout/internal/text"
+	"github.com/countersign/countersign/internal/rollout/text"
 	"github.com/countersign/countersign/internal/rollout/world"
 	"github.com/countersign/countersign/internal/text/wording"
 )
@@ -17,17 +17,17 @@ import (
 // zero replicas until the gate opens, and loses its Pods when the gate closes again.
 
 // WaitsForApprovalToStart reports whether the candidate has no Pods and runs no checks, because it starts after its approval.
-func (c *State) WaitsForApprovalToStart() bool {
+func (c *Candidate) WaitsForApprovalToStart() bool {
 	return c.Status != nil && c.Status.Size == v1alpha2.NoSize
 }
 
 // NeedsPermitToStart reports whether only startPodsIfPermitted may give the candidate Pods. A reinstatement needs a permit under
 // each policy, because the operator has to store its AuditRecord before its Pods start.
-func (c *State) NeedsPermitToStart() bool { return c.in.StartsAfterApproval() || c.IsReinstating() }
+func (c *Candidate) NeedsPermitToStart() bool { return c.in.StartsAfterApproval() || c.IsReinstating() }
 
 // StopIfUnapproved stops a candidate for which the gate is closed, however it got its Pods. Its color then drains, and stage
 // retention deletes the Jobs that the checks no longer list.
-func StopIfUnapproved(c State, gateIsClosed bool) State {
+func StopIfUnapproved(c Candidate, gateIsClosed bool) Candidate {
 	if !gateIsClosed || c.traffic.IsSwitching() || c.promoted.TargetIsReapplied {
 		return c
 	}
@@ -59,7 +59,7 @@ func StopIfUnapproved(c State, gateIsClosed bool) State {
 }
 
 // resetToUnstarted returns the candidate to the state before its start: no Pods, no results and no deadline.
-func (c *State) resetToUnstarted() {
+func (c *Candidate) resetToUnstarted() {
 	cand := c.Status
 	hadStarted := cand.Size != "" && !c.WaitsForApprovalToStart()
 	if hadStarted {
@@ -76,7 +76,7 @@ func (c *State) resetToUnstarted() {
 
 // startPodsIfPermitted scales a candidate that needs a permit to start. Nothing else gives such a candidate Pods.
 // permit is nil while the gate is closed.
-func (c *State) startPodsIfPermitted(permit *effect.VerifyGate) {
+func (c *Candidate) startPodsIfPermitted(permit *effect.VerifyGate) {
 	if !c.scalesWithPermit {
 		return
 	}

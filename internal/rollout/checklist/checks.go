@@ -20,8 +20,8 @@ import (
 	"github.com/countersign/countersign/api/v1alpha2"
 	"github.com/countersign/countersign/internal/revision/resolved"
 	"github.com/countersign/countersign/internal/revision/speccheck"
-	"github.com/countersign/countersign/internal/rollout/internal/text"
 	"github.com/countersign/countersign/internal/rollout/jobrun"
+	"github.com/countersign/countersign/internal/rollout/text"
 	"github.com/countersign/countersign/internal/rollout/world"
 )
 

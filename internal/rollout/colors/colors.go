@@ -99,7 +99,7 @@ type Writes struct {
 }
 
 // Write assigns the colors, and returns the writes that fulfill their claims.
-func Write(in *world.World, out *effect.Output, services traffic.State, claims []Claim) (writes Writes) {
+func Write(in *world.World, out *effect.Output, services traffic.Services, claims []Claim) (writes Writes) {
 	if in.IsUninstalled() { // The revisions stay, so that the application returns with its Deployment and Services.
 		claims = []Claim{claimUninstalled(in, v1alpha2.Green), claimUninstalled(in, v1alpha2.Blue)}
 	}
@@ -125,7 +125,7 @@ func claimUninstalled(in *world.World, color v1alpha2.Color) Claim {
 	return Claim{Role: Uninstalled, Color: color, Deployments: all, Replicas: Sizes(all, world.Uniform(0)), Because: because}
 }
 
-func observe(in *world.World, services traffic.State, claim Claim) Observed {
+func observe(in *world.World, services traffic.Services, claim Claim) Observed {
 	have := Observed{
 		Deployments:   in.InColors(claim.Color),
 		Metadata:      map[string]propagation.Metadata{},

@@ -26,8 +26,8 @@ type SwitchRequest struct {
 }
 
 // IgnoredRequest is a break-glass request that does not count.
-type IgnoredRequest struct{ Slot, Why string }
+type IgnoredRequest struct{ Suffix, Why string }
 
 func (i IgnoredRequest) String() string {
-	return fmt.Sprintf("The break-glass request with key %s does not count: %s", i.Slot, i.Why)
+	return fmt.Sprintf("The break-glass request with key %s does not count: %s", i.Suffix, i.Why)
 }

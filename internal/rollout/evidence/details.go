@@ -39,7 +39,7 @@ func (t *tracker) enqueueUnlessRepeated(kind record.Type, id, user string, detai
 // enqueueWithinLimits adds a record with Details, unless it repeats one. If the status has no space for it, one record with Overflow
 // stands for all further events of its type.
 func (t *tracker) enqueueWithinLimits(r record.Record) {
-	if !t.hasRecord(r.ID) && !t.hasRoomFor(r) {
+	if !t.hasRecord(r.ID) && !t.canHold(r) {
 		firstID := r.ID // if this record alone is too large
 		if len(t.waiting) > 0 {
 			firstID = t.waiting[0].ID
@@ -55,7 +55,7 @@ func (t *tracker) enqueueWithinLimits(r record.Record) {
 	t.enqueueRecord(r)
 }
 
-func (t *tracker) hasRoomFor(r record.Record) bool {
+func (t *tracker) canHold(r record.Record) bool {
 	size := len(encode(r))
 	for _, entry := range t.after.Unrecorded {
 		size += len(entry.Raw)

@@ -62,17 +62,17 @@ func (t *tracker) collectEvidence(reason v1alpha2.SwitchReason, breakGlassID str
 	}
 	for _, vote := range verdict.Votes {
 		if vote.Counted && vote.Decision == approval.Approve {
-			evidence.Seats = append(evidence.Seats, record.Seat{
+			evidence.Approvals = append(evidence.Approvals, record.Approval{
 				Rule:    vote.Rule,
 				User:    vote.User,
 				Time:    vote.At,
-				Comment: t.in.CommentInSlot(vote.Slot),
-				Receipt: t.receiptInSlot(receipt.Vote, vote.Slot),
+				Comment: t.in.CommentWithSuffix(vote.Suffix),
+				Receipt: t.receiptWithSuffix(receipt.Vote, vote.Suffix),
 			})
 		}
 	}
 	evidence.OtherVotes = slices.DeleteFunc(t.validVotes(cand), func(vote record.Vote) bool {
-		return slices.ContainsFunc(evidence.Seats, func(seat record.Seat) bool { return seat.User == vote.User })
+		return slices.ContainsFunc(evidence.Approvals, func(counted record.Approval) bool { return counted.User == vote.User })
 	})
 	if reason == v1alpha2.SwitchBreakGlass {
 		evidence.BreakGlass = t.breakGlassUse(breakGlassID)
@@ -85,7 +85,7 @@ func (t *tracker) collectEvidence(reason v1alpha2.SwitchReason, breakGlassID str
 func (t *tracker) validVotes(cand *v1alpha2.CandidateStatus) []record.Vote {
 	votes := []record.Vote{}
 	for _, vote := range t.in.ValidVotes(cand) {
-		signed := t.receiptInSlot(receipt.Vote, vote.Slot)
+		signed := t.receiptWithSuffix(receipt.Vote, vote.Suffix)
 		if t.verifier.HasRetiredKey(receipt.Vote, signed) {
 			continue
 		}
@@ -94,7 +94,7 @@ func (t *tracker) validVotes(cand *v1alpha2.CandidateStatus) []record.Vote {
 			Decision: vote.Decision,
 			Rules:    vote.Rules,
 			Time:     vote.At,
-			Comment:  t.in.CommentInSlot(vote.Slot),
+			Comment:  t.in.CommentWithSuffix(vote.Suffix),
 			Receipt:  signed,
 		})
 	}
@@ -228,13 +228,13 @@ func (t *tracker) breakGlassRequest(request *approval.BreakGlassRequest) *record
 		Ticket:  request.Ticket,
 		Reason:  request.Reason,
 		Time:    request.At,
-		Receipt: t.receiptInSlot(receipt.BreakGlass, request.Slot),
+		Receipt: t.receiptWithSuffix(receipt.BreakGlass, request.Suffix),
 	}
 }
 
-// receiptInSlot returns the webhook's receipt for the vote, request or review in a slot.
-func (t *tracker) receiptInSlot(kind receipt.Kind, slot string) string {
-	return t.in.Release.Annotations[kind.ReceiptPrefix+slot]
+// receiptWithSuffix returns the webhook's receipt for the vote, request or review under a key.
+func (t *tracker) receiptWithSuffix(kind receipt.Kind, suffix string) string {
+	return t.in.Release.Annotations[kind.ReceiptPrefix+suffix]
 }
 
 // imagesOf returns all images of a revision, also those of its pre-promotion Jobs and checks.

@@ -12,7 +12,7 @@ import (
 	"github.com/countersign/countersign/internal/approval/receipt"
 	"github.com/countersign/countersign/internal/approval/record"
 	"github.com/countersign/countersign/internal/rollout/effect"
-	"github.com/countersign/countersign/internal/rollout/internal/stagetest"
+	"github.com/countersign/countersign/internal/rollout/stagetest"
 )
 
 func TestCodeThatStartsWithoutVotesHasItsRecordFirst(t *testing.T) {

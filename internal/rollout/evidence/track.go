@@ -218,7 +218,7 @@ func (t *tracker) enqueueReviews() {
 			Time:    review.At,
 			Verdict: review.Verdict,
 			Comment: review.Comment,
-			Receipt: t.receiptInSlot(receipt.BreakGlassReview, review.Slot),
+			Receipt: t.receiptWithSuffix(receipt.BreakGlassReview, review.Suffix),
 			Keys:    t.verifier.Trusted(),
 		}
 		t.enqueueRecord(r)

@@ -15,7 +15,7 @@ import (
 	"github.com/countersign/countersign/internal/approval/receipt"
 	"github.com/countersign/countersign/internal/approval/record"
 	"github.com/countersign/countersign/internal/rollout/effect"
-	"github.com/countersign/countersign/internal/rollout/internal/stagetest"
+	"github.com/countersign/countersign/internal/rollout/stagetest"
 	"github.com/countersign/countersign/internal/rollout/world"
 )
 
@@ -42,9 +42,9 @@ func newElection() *election {
 	return &election{World: p.World, digest: digest}
 }
 
-func (e *election) cast(slot string, decision approval.Decision) *approval.Vote {
-	e.Votes = append(e.Votes, approval.Vote{Slot: slot, User: slot + "@x", Decision: decision, Digest: e.digest, At: e.Now})
-	e.Release.Annotations[v1alpha2.ReceiptPrefix+slot] = "receipt-of-" + slot
+func (e *election) cast(suffix string, decision approval.Decision) *approval.Vote {
+	e.Votes = append(e.Votes, approval.Vote{Suffix: suffix, User: suffix + "@x", Decision: decision, Digest: e.digest, At: e.Now})
+	e.Release.Annotations[v1alpha2.ReceiptPrefix+suffix] = "receipt-of-" + suffix
 	return &e.Votes[len(e.Votes)-1]
 }
 
@@ -72,7 +72,7 @@ func spellVotes(votes []record.Vote) string {
 	return strings.Join(all, "; ")
 }
 
-func TestEvidenceHasTheVotesThatAreNotSeats(t *testing.T) {
+func TestEvidenceHasTheVotesThatDidNotCount(t *testing.T) {
 	evidenceOf := func(e *election) *record.Evidence {
 		actions := e.decide(func(st *v1alpha2.ReleaseStatus) {
 			st.Switch = &v1alpha2.SwitchStatus{Epoch: 1, Reason: v1alpha2.SwitchPromote, To: v1alpha2.RevisionStatus{Digest: e.digest}}
@@ -86,8 +86,8 @@ func TestEvidenceHasTheVotesThatAreNotSeats(t *testing.T) {
 	e.cast("quinn", approval.Approve)
 	e.cast("sam", approval.Approve)
 	const want = "alice@x reject [p/qa] receipt-of-alice rounded wrongly; sam@x approve [p/qa p/security] receipt-of-sam"
-	if got := evidenceOf(e); len(got.Seats) != 2 || spellVotes(got.OtherVotes) != want {
-		t.Errorf("the seats are %+v, and the other votes %q, want %q", got.Seats, spellVotes(got.OtherVotes), want)
+	if got := evidenceOf(e); len(got.Approvals) != 2 || spellVotes(got.OtherVotes) != want {
+		t.Errorf("the seats are %+v, and the other votes %q, want %q", got.Approvals, spellVotes(got.OtherVotes), want)
 	}
 
 	e = newElection()
@@ -122,7 +122,7 @@ func TestWhichVotesAnAbandonedCandidateHas(t *testing.T) {
 		}, ""},
 		"a rejection with a retired key": {func(e *election) {
 			signer := receipt.NewSigner(ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize)))
-			s := receipt.Statement{Cluster: "c", Namespace: "n", Name: "n", UID: "u", Slot: "s", Nonce: "n", User: "alice@x", Digest: "d"}
+			s := receipt.Statement{Cluster: "c", Namespace: "n", Name: "n", UID: "u", Suffix: "s", Nonce: "n", User: "alice@x", Digest: "d"}
 			s.Decision = receipt.Reject
 			envelope, _ := signer.Sign(t.Context(), receipt.Vote, s)
 			e.verifier = receipt.NewVerifier()

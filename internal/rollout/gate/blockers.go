@@ -13,7 +13,7 @@ import (
 	"github.com/countersign/countersign/internal/rollout/candidate"
 	"github.com/countersign/countersign/internal/rollout/checklist"
 	"github.com/countersign/countersign/internal/rollout/effect"
-	"github.com/countersign/countersign/internal/rollout/internal/text"
+	"github.com/countersign/countersign/internal/rollout/text"
 	"github.com/countersign/countersign/internal/rollout/world"
 )
 
@@ -22,7 +22,7 @@ import (
 //
 //	with previewReplicas 2  the Pods of green, the checks, 1 approval from qa, step migrate, the candidate to scale up
 //	with previewReplicas 0  1 approval from qa, step migrate, the Pods of green, the checks
-func (g *State) Blockers() []*effect.Wait {
+func (g *Gate) Blockers() []*effect.Wait {
 	switch {
 	case g.candidate.Status == nil:
 		return nil
@@ -47,7 +47,7 @@ func (g *State) Blockers() []*effect.Wait {
 }
 
 // waitsOnlyForJobsOrSize reports whether the candidate is tested and allowed. It assumes that the operator may change the idle color.
-func (g *State) waitsOnlyForJobsOrSize() bool {
+func (g *Gate) waitsOnlyForJobsOrSize() bool {
 	return g.PromotionReason() != "" && g.waitForPreparation() == nil && len(g.waitsForTests()) == 0 && len(g.waitsForPermission()) == 0
 }
 
@@ -56,13 +56,13 @@ func listOf(waits ...*effect.Wait) []*effect.Wait {
 	return slices.DeleteFunc(waits, func(wait *effect.Wait) bool { return wait == nil })
 }
 
-func (g *State) isStopped() bool {
+func (g *Gate) isStopped() bool {
 	cand := g.candidate.Status
 	return cand.Halted != nil || cand.VetoTime != nil || g.Verdict.Outcome == approval.Rejected
 }
 
 // waitForNewVersion says how people can continue after a candidate was halted or vetoed.
-func (g *State) waitForNewVersion() *effect.Wait {
+func (g *Gate) waitForNewVersion() *effect.Wait {
 	cand := g.candidate.Status
 	halted := cand.Halted
 	vetoes := g.Verdict.Vetoes
@@ -81,7 +81,7 @@ func (g *State) waitForNewVersion() *effect.Wait {
 		By(v1alpha2.ActorAuthors, "diff", "withdraw")
 }
 
-func (g *State) waitForResume() *effect.Wait {
+func (g *Gate) waitForResume() *effect.Wait {
 	if !g.in.Spec.Written.Paused {
 		return nil
 	}
@@ -89,7 +89,7 @@ func (g *State) waitForResume() *effect.Wait {
 }
 
 // waitForPreparation is nil when everything exists that people approve.
-func (g *State) waitForPreparation() *effect.Wait {
+func (g *Gate) waitForPreparation() *effect.Wait {
 	cand := g.candidate.Status
 	switch {
 	case !g.candidateIsPrepared():
@@ -105,7 +105,7 @@ func (g *State) waitForPreparation() *effect.Wait {
 }
 
 // waitForListedJobs is no fault, because Helm creates a post-upgrade hook only when the Release reports that it is ready.
-func (g *State) waitForListedJobs() *effect.Wait {
+func (g *Gate) waitForListedJobs() *effect.Wait {
 	for _, use := range g.in.Spec.Written.HookUses() {
 		if _, hasArrived := g.in.Spec.Hooks[use.JobRef.Name]; !hasArrived && !use.JobRef.Optional && !g.candidate.IsReinstating() {
 			const problem = "Job %s to be created (apply the manifests again, correct the jobRef, or mark it as optional)"
@@ -116,7 +116,7 @@ func (g *State) waitForListedJobs() *effect.Wait {
 }
 
 // waitForDeployment waits until the idle color has the template of the candidate. A first Pod may have to resolve its tags.
-func (g *State) waitForDeployment() *effect.Wait {
+func (g *Gate) waitForDeployment() *effect.Wait {
 	if !g.in.HasColors() || g.candidate.WaitsForApprovalToStart() {
 		return effect.WaitFor("the candidate to be prepared")
 	}
@@ -124,7 +124,7 @@ func (g *State) waitForDeployment() *effect.Wait {
 }
 
 // waitsForTests is empty when the Pods of the candidate have passed their checks, and could take the traffic.
-func (g *State) waitsForTests() []*effect.Wait {
+func (g *Gate) waitsForTests() []*effect.Wait {
 	cand := g.candidate.Status
 	hasPods := g.candidateIsPrepared() && g.in.NewestEnvironment(cand.Color).IsComplete(g.candidate.RequiredReplicas)
 	if hasPods && !g.candidate.WaitsForApprovalToStart() {
@@ -141,7 +141,7 @@ func (g *State) waitsForTests() []*effect.Wait {
 	return waits
 }
 
-func (g *State) waitForPods() *effect.Wait {
+func (g *Gate) waitForPods() *effect.Wait {
 	cand := g.candidate.Status
 	if g.candidate.HasScaledUp() && cand.ReadyTime == nil {
 		return g.candidate.WaitForScaleUp()
@@ -164,18 +164,18 @@ func (g *State) waitForPods() *effect.Wait {
 }
 
 // waitForOwnPods is nil if each Pod in the color of the candidate runs what people approve.
-func (g *State) waitForOwnPods() *effect.Wait {
+func (g *Gate) waitForOwnPods() *effect.Wait {
 	return cmp.Or(g.candidate.WaitForApprovedImages(), effect.WaitForOutdatedPod(g.in.NewestEnvironment(g.candidate.Status.Color)))
 }
 
-func (g *State) waitForChecks() *effect.Wait {
+func (g *Gate) waitForChecks() *effect.Wait {
 	if g.candidate.Status.TestTime != nil && g.candidate.PassesChecks() {
 		return nil
 	}
 	return cmp.Or(g.candidate.Output().FirstWait(effect.Alarm), g.waitForResults())
 }
 
-func (g *State) waitForResults() *effect.Wait {
+func (g *Gate) waitForResults() *effect.Wait {
 	if g.in.NotInIndex {
 		return effect.WaitFor("the ReleaseIndex to list the Release").Briefly()
 	}
@@ -188,7 +188,7 @@ func (g *State) waitForResults() *effect.Wait {
 }
 
 // waitForRouting is nil if the operator can switch the Services now, and roll back afterward.
-func (g *State) waitForRouting() *effect.Wait {
+func (g *Gate) waitForRouting() *effect.Wait {
 	cand := g.candidate.Status
 	otherColor := cand.Color.Other()
 	switch {
@@ -210,7 +210,7 @@ func (g *State) waitForRouting() *effect.Wait {
 }
 
 // waitForFullSize is for a candidate with spec.previewReplicas. Any other candidate gets its full size with its Pods.
-func (g *State) waitForFullSize() *effect.Wait {
+func (g *Gate) waitForFullSize() *effect.Wait {
 	size := g.candidate.Status.Size
 	getsSizeWithPods := g.candidate.WaitsForApprovalToStart() || (size == "" && !g.candidateIsPrepared())
 	if size == v1alpha2.FullSize || getsSizeWithPods {

@@ -29,22 +29,22 @@ import (
 	"github.com/countersign/countersign/internal/approval"
 	"github.com/countersign/countersign/internal/rollout/candidate"
 	"github.com/countersign/countersign/internal/rollout/effect"
-	"github.com/countersign/countersign/internal/rollout/internal/text"
 	"github.com/countersign/countersign/internal/rollout/promoted"
+	"github.com/countersign/countersign/internal/rollout/text"
 	"github.com/countersign/countersign/internal/rollout/traffic"
 	"github.com/countersign/countersign/internal/rollout/world"
 )
 
-// State is the result of the votes and break-glass requests for the candidate.
-type State struct {
+// Gate is the result of the votes and break-glass requests for the candidate.
+type Gate struct {
 	// in is the input of the decision, and out collects what this stage decides.
 	in  *world.World
 	out effect.Output
 
 	// traffic, promoted and candidate are the results of the earlier stages.
-	traffic   traffic.State
+	traffic   traffic.Services
 	promoted  promoted.Revisions
-	candidate candidate.State
+	candidate candidate.Candidate
 
 	// votes says for each vote whether it counts, and why not.
 	votes []v1alpha2.VoteStatus
@@ -68,9 +68,9 @@ type State struct {
 }
 
 // FromStatus returns the votes that the status has stored. It decides nothing.
-func FromStatus(in *world.World, services traffic.State, revisions promoted.Revisions, cand candidate.State) State {
+func FromStatus(in *world.World, services traffic.Services, revisions promoted.Revisions, cand candidate.Candidate) Gate {
 	stored := &in.Release.Status
-	return State{
+	return Gate{
 		in:        in,
 		out:       effect.NewOutput(in),
 		traffic:   services,
@@ -85,10 +85,10 @@ func FromStatus(in *world.World, services traffic.State, revisions promoted.Revi
 }
 
 // Output returns the writes, events and faults that this stage has decided so far.
-func (g *State) Output() effect.Output { return g.out }
+func (g *Gate) Output() effect.Output { return g.out }
 
 // FillStatus sets the fields of the status that this stage owns.
-func (g *State) FillStatus(status *v1alpha2.ReleaseStatus) {
+func (g *Gate) FillStatus(status *v1alpha2.ReleaseStatus) {
 	status.Votes = g.votes
 	status.Approvals = g.approvals
 	status.Rejected = g.rejected
@@ -96,7 +96,7 @@ func (g *State) FillStatus(status *v1alpha2.ReleaseStatus) {
 }
 
 // CountVotes evaluates the votes, the preconditions and the break-glass requests for the candidate, and explains each vote.
-func CountVotes(in *world.World, services traffic.State, revisions promoted.Revisions, cand candidate.State) State {
+func CountVotes(in *world.World, services traffic.Services, revisions promoted.Revisions, cand candidate.Candidate) Gate {
 	g := FromStatus(in, services, revisions, cand)
 	g.votes = nil
 	g.approvals = ""
@@ -131,7 +131,7 @@ func CountVotes(in *world.World, services traffic.State, revisions promoted.Revi
 // A rejection names only a digest, and its candidate can be replaced. rejectedRevisions returns the revision hash for each digest
 // that still has a rejection, until the next promotion. It reads the candidate of the stored status, because this decision may
 // have replaced that candidate.
-func (g *State) rejectedRevisions() (hashByDigest map[string]string) {
+func (g *Gate) rejectedRevisions() (hashByDigest map[string]string) {
 	// A reinstatement does not count as a promotion here, because an author could roll back and reinstate to clear the list.
 	completed := g.traffic.CompletedSwitch
 	if completed != nil && completed.Reason.Promotes() && completed.Reason != v1alpha2.SwitchReinstate {
@@ -156,7 +156,7 @@ func (g *State) rejectedRevisions() (hashByDigest map[string]string) {
 
 // wakeForVotes schedules a new decision for when an approval starts or stops counting. The
 // status shows that even if the candidate is not ready.
-func (g *State) wakeForVotes(cand *v1alpha2.CandidateStatus) {
+func (g *Gate) wakeForVotes(cand *v1alpha2.CandidateStatus) {
 	g.out.WakeBy(g.Verdict.ValidUntil)
 	g.out.WakeBy(g.Verdict.WindowsChangeAt)
 	g.out.WakeBy(g.Verdict.ApproveFrom)
@@ -172,9 +172,9 @@ func (g *State) wakeForVotes(cand *v1alpha2.CandidateStatus) {
 }
 
 // addVoteToStatus adds a vote to status.votes, within the limits of that field.
-func (g *State) addVoteToStatus(vote approval.ExplainedVote) {
+func (g *Gate) addVoteToStatus(vote approval.ExplainedVote) {
 	entry := v1alpha2.VoteStatus{
-		Key:      text.Clip(vote.Slot, 63),
+		Key:      text.Clip(vote.Suffix, 63),
 		User:     text.Clip(vote.User, 253),
 		Decision: text.Clip(string(vote.Decision), 16),
 		Counted:  vote.Counted,
@@ -183,7 +183,7 @@ func (g *State) addVoteToStatus(vote approval.ExplainedVote) {
 		Message:  text.Clip(vote.Why, 512),
 	}
 	if vote.Rejects {
-		entry.VetoReason = g.in.CommentInSlot(vote.Slot)
+		entry.VetoReason = g.in.CommentWithSuffix(vote.Suffix)
 	}
 	if !vote.At.IsZero() {
 		entry.Time = world.WholeSeconds(vote.At)
@@ -195,7 +195,7 @@ func (g *State) addVoteToStatus(vote approval.ExplainedVote) {
 
 // A vote stays on the Release after its revision was promoted. describeEarlierPromotion says whether the vote counted for that
 // promotion. It is empty if the vote is not valid, or if the history does not have its revision.
-func (g *State) describeEarlierPromotion(vote approval.Vote) string {
+func (g *Gate) describeEarlierPromotion(vote approval.Vote) string {
 	if vote.Invalid != "" || vote.Digest == "" {
 		return ""
 	}
@@ -217,21 +217,21 @@ func (g *State) describeEarlierPromotion(vote approval.Vote) string {
 	return fmt.Sprintf("The vote is for %s, which was promoted without it", revision)
 }
 
-// VoteIsForPromotedRevision reports whether the vote in a slot is for a promoted revision. An event saying that such a vote does not
+// VoteIsForPromotedRevision reports whether the vote under a key is for a promoted revision. An event saying that such a vote does not
 // count for the next candidate would be noise.
-func (g *State) VoteIsForPromotedRevision(slot string) bool {
+func (g *Gate) VoteIsForPromotedRevision(suffix string) bool {
 	return slices.ContainsFunc(g.in.Votes, func(vote approval.Vote) bool {
-		return vote.Slot == slot && g.describeEarlierPromotion(vote) != ""
+		return vote.Suffix == suffix && g.describeEarlierPromotion(vote) != ""
 	})
 }
 
 // judgeBreakGlass finds the break-glass request that promotes the candidate.
-func (g *State) judgeBreakGlass(cand *v1alpha2.CandidateStatus) {
+func (g *Gate) judgeBreakGlass(cand *v1alpha2.CandidateStatus) {
 	selection := approval.SelectBreakGlass(g.in.Policies, g.in.ApprovalSubject(cand), g.in.BreakGlassRequests, g.in.Now)
 	g.BreakGlass = selection.Use
 	g.LoneRequest = selection.Alone
 	for _, request := range selection.Ignored {
-		g.IgnoredRequests = append(g.IgnoredRequests, effect.IgnoredRequest{Slot: request.Slot, Why: request.Invalid})
+		g.IgnoredRequests = append(g.IgnoredRequests, effect.IgnoredRequest{Suffix: request.Suffix, Why: request.Invalid})
 	}
 
 	if valid := cmp.Or(g.BreakGlass, g.LoneRequest); valid != nil {
@@ -247,7 +247,7 @@ func (g *State) judgeBreakGlass(cand *v1alpha2.CandidateStatus) {
 //
 // After a use of break-glass, approvals wait until it has been reviewed. Another use of break-glass does not wait.
 // Only a veto blocks a reinstatement.
-func (g *State) PromotionReason() v1alpha2.SwitchReason {
+func (g *Gate) PromotionReason() v1alpha2.SwitchReason {
 	switch {
 	case g.candidate.IsReinstating():
 		if !g.candidate.MayBeVetoed() {
@@ -255,7 +255,7 @@ func (g *State) PromotionReason() v1alpha2.SwitchReason {
 		}
 	case g.Verdict.Outcome == approval.Approved && !g.awaitsBreakGlassReview() && !g.candidate.HasUnresolvedTag():
 		return v1alpha2.SwitchPromote
-	case g.BreakGlass != nil && g.Verdict.BreakGlassHelps() && g.hasRoomForReview():
+	case g.BreakGlass != nil && g.Verdict.BreakGlassHelps() && g.canHoldReview():
 		return v1alpha2.SwitchBreakGlass
 	}
 	return ""
@@ -263,21 +263,21 @@ func (g *State) PromotionReason() v1alpha2.SwitchReason {
 
 // awaitsBreakGlassReview reports whether approvals wait for the review of a use of break-glass. A use for the candidate itself
 // does not count. Otherwise, people could not approve the switch after break-glass has started the pre-promotion Jobs.
-func (g *State) awaitsBreakGlassReview() bool {
+func (g *Gate) awaitsBreakGlassReview() bool {
 	cand := g.candidate.Status
 	isForOtherRevision := func(review v1alpha2.PendingReview) bool { return cand == nil || review.Digest != cand.Digest }
 	return slices.ContainsFunc(g.traffic.PendingReviews, isForOtherRevision)
 }
 
-// hasRoomForReview reports whether the status can hold the pending review of the valid break-glass request.
-func (g *State) hasRoomForReview() bool {
+// canHoldReview reports whether the status can hold the pending review of the valid break-glass request.
+func (g *Gate) canHoldReview() bool {
 	pending := g.traffic.PendingReviews
 	isForThisRequest := func(review v1alpha2.PendingReview) bool { return review.ID == g.BreakGlass.ID }
 	return len(pending) < approval.ReviewLimit || slices.ContainsFunc(pending, isForThisRequest)
 }
 
 // ValidUntil is when the requested promotion or the one in progress expires, if nothing else changes. Zero means never.
-func (g *State) ValidUntil() time.Time {
+func (g *Gate) ValidUntil() time.Time {
 	if g.SwitchRequest != nil {
 		return g.openUntil(g.SwitchRequest.Reason)
 	}
@@ -286,7 +286,7 @@ func (g *State) ValidUntil() time.Time {
 }
 
 // openUntil is when the votes, the request to reinstate or the break-glass expire. Zero means never.
-func (g *State) openUntil(reason v1alpha2.SwitchReason) time.Time {
+func (g *Gate) openUntil(reason v1alpha2.SwitchReason) time.Time {
 	rolledBack := g.candidate.RolledBack
 	switch {
 	case reason == v1alpha2.SwitchPromote:

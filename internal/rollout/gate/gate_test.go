@@ -14,15 +14,15 @@ import (
 	"github.com/countersign/countersign/internal/approval"
 	"github.com/countersign/countersign/internal/revision"
 	"github.com/countersign/countersign/internal/rollout/candidate"
-	. "github.com/countersign/countersign/internal/rollout/internal/stagetest"
-	"github.com/countersign/countersign/internal/rollout/internal/text"
 	"github.com/countersign/countersign/internal/rollout/promoted"
+	. "github.com/countersign/countersign/internal/rollout/stagetest"
+	"github.com/countersign/countersign/internal/rollout/text"
 	"github.com/countersign/countersign/internal/rollout/traffic"
 	"github.com/countersign/countersign/internal/rollout/world"
 )
 
 func TestAskingForAPromotion(t *testing.T) {
-	step := func(_ *Case, s *State) { *s = PromoteIfOpen(*s, s.candidate) }
+	step := func(_ *Case, s *Gate) { *s = PromoteIfOpen(*s, s.candidate) }
 	tables.Step(t, All(WithCandidate, Approved), step, []Row{
 		{"no blocker", AsIs, "switch Promote green, reread green, event ReleaseApproved"},
 		{"break-glass", WithBreakGlass, "switch BreakGlass green, reread green"},
@@ -39,7 +39,7 @@ func TestAskingForAPromotion(t *testing.T) {
 		{"the active revision has more Pods", func(p *Case) { p.Blue.Replicas, p.Blue.Ready = 4, 4 }, NoEffect},
 		{"not tested", Untested, NoEffect},
 		{"not approved", func(p *Case) { p.Verdict = p.EvaluateVotes(p.Status.Candidate) }, NoEffect},
-		{"the gate is not verified", func(p *Case) { p.SelfTest.Intact = false }, NoEffect},
+		{"the gate is not verified", func(p *Case) { p.SelfTest.Passed = false }, NoEffect},
 		{"the image of a Pod is unknown", func(p *Case) { p.Green.Pods[0].Images = nil }, NoEffect},
 		{"the Deployment counts a Pod that is not ready", func(p *Case) { p.Green.Pods[0].Ready = false }, NoEffect},
 		{"no image has a digest to compare", func(p *Case) { p.Green.Template.Spec.Containers[0].Image, p.Green.Pods = "app:1", nil },
@@ -52,15 +52,15 @@ func TestAskingForAPromotion(t *testing.T) {
 		{"the Service has no owner", NoOwner, NoEffect},
 		{"the last switches were canceled", All(Canceled, func(p *Case) { p.Status.Switch.Epoch, p.Services[0].Epoch = 4, 4 }), NoEffect},
 		{"a preview is too small", All(PreviewSized, func(p *Case) { p.Green.Available = 1 }), NoEffect},
-		{"no room for records", noRoom, NoEffect},
-		{"break-glass without room for records", All(WithBreakGlass, noRoom), "switch BreakGlass green, reread green"},
+		{"no room for records", noCapacity, NoEffect},
+		{"break-glass without room for records", All(WithBreakGlass, noCapacity), "switch BreakGlass green, reread green"},
 		{"break-glass before an earlier record", All(WithBreakGlass, func(p *Case) { p.Audit.HasBacklog = true }), NoEffect},
 		{"very many switches were canceled", All(Canceled, canceledOften(31)), NoEffect},
 		{"fewer switches were canceled", All(Canceled, canceledOften(30)), "switch Promote green, reread green, event ReleaseApproved"},
 	})
 }
 
-func noRoom(p *Case) { p.Audit.WhyFull = "no room" }
+func noCapacity(p *Case) { p.Audit.WhyFull = "no room" }
 
 // canceledOften makes this the epoch of a switch that was canceled a minute ago.
 func canceledOften(epoch int64) func(*Case) {
@@ -71,7 +71,7 @@ func canceledOften(epoch int64) func(*Case) {
 }
 
 func TestPreviewGrowsLast(t *testing.T) {
-	ask := func(_ *Case, s *State) any { return s.needsOnlyScaleUp() }
+	ask := func(_ *Case, s *Gate) any { return s.needsOnlyScaleUp() }
 	tables.Answer(t, All(WithCandidate, Approved, PreviewSized, func(p *Case) { p.Green.Available = 1 }), ask, []Row{
 		{"nothing else is missing", AsIs, "true"},
 		{"not approved", func(p *Case) { p.Verdict = approval.Verdict{} }, "false"},
@@ -94,7 +94,7 @@ func TestPromotionRecordsApproversAndRemovedServices(t *testing.T) {
 }
 
 func TestExpiryOfAPromotion(t *testing.T) {
-	ask := func(p *Case, s *State) any { return s.ValidUntil().Sub(Noon) }
+	ask := func(p *Case, s *Gate) any { return s.ValidUntil().Sub(Noon) }
 	tables.Answer(t, All(WithCandidate, Approved, Promoting), ask, []Row{
 		{"approvals", AsIs, "1m0s"},
 		{"break-glass", All(WithBreakGlass, func(p *Case) { p.Status.Switch.Reason = v1alpha2.SwitchBreakGlass }), "1h0m0s"},
@@ -110,7 +110,7 @@ func TestRejectedRevisions(t *testing.T) {
 	landed := func(reason v1alpha2.SwitchReason) func(*Case) {
 		return func(p *Case) { p.Landed = &v1alpha2.SwitchStatus{Reason: reason} }
 	}
-	tables.Answer(t, base, func(p *Case, s *State) any { return fmt.Sprint(s.rejectedRevisions()) }, []Row{
+	tables.Answer(t, base, func(p *Case, s *Gate) any { return fmt.Sprint(s.rejectedRevisions()) }, []Row{
 		{"two rejections", AsIs, "map[d0:r0 d2:r2]"},
 		{"an approval", func(p *Case) { p.Votes[1].Decision = approval.Approve }, "map[d0:r0]"},
 		{"an unknown digest", func(p *Case) { p.Votes[1].Digest = "other" }, "map[d0:r0]"},
@@ -121,7 +121,7 @@ func TestRejectedRevisions(t *testing.T) {
 }
 
 // tables builds the stage. It shares its fields with the Case, so that a step can name them.
-var tables = Tables[*State](func(p *Case) *State {
+var tables = Tables[*Gate](func(p *Case) *Gate {
 	flow := traffic.FromStatus(p.World)
 	if flow.CompletedSwitch = p.Landed; p.Move != nil {
 		flow = traffic.RequestSwitch(flow, p.Move)

@@ -15,14 +15,14 @@ import (
 )
 
 // waitsForPermission is empty when people and policies allow the promotion, and the operator can prove that.
-func (g *State) waitsForPermission() (waits []*effect.Wait) {
+func (g *Gate) waitsForPermission() (waits []*effect.Wait) {
 	if g.PromotionReason() == "" {
 		waits = g.waitsForPolicies()
 	}
 	if g.awaitsAttestations() {
 		waits = append(waits, effect.WaitFor("the operator to read the ConfigMaps with the label %s", v1alpha2.AttestationLabel).Briefly())
 	}
-	if !g.in.SelfTest.Intact {
+	if !g.in.SelfTest.Passed {
 		waits = append(waits, g.waitForSelfTest())
 	}
 	if g.awaitsAuditRecords() {
@@ -32,7 +32,7 @@ func (g *State) waitsForPermission() (waits []*effect.Wait) {
 }
 
 // waitsForPolicies says why PromotionReason is empty. It always returns a wait.
-func (g *State) waitsForPolicies() (waits []*effect.Wait) {
+func (g *Gate) waitsForPolicies() (waits []*effect.Wait) {
 	verdict := g.Verdict
 	if cand := g.candidate.Status; cand.Digest == "" {
 		// Voting is not open yet, but the policies already determine what the candidate will need.
@@ -61,7 +61,7 @@ func (g *State) waitsForPolicies() (waits []*effect.Wait) {
 }
 
 // waitForDelay says who can end something that the policies require, and how.
-func (g *State) waitForDelay(delay approval.Delay, verdict approval.Verdict) *effect.Wait {
+func (g *Gate) waitForDelay(delay approval.Delay, verdict approval.Verdict) *effect.Wait {
 	wait := effect.NewWait(delay.Reason, "%s", delay.Message).By(v1alpha2.ActorPlatformTeam)
 	switch delay.Reason {
 	case v1alpha2.ReasonChangeFreeze:
@@ -70,7 +70,7 @@ func (g *State) waitForDelay(delay approval.Delay, verdict approval.Verdict) *ef
 		wait.Problem = g.attestationPhrase()
 		wait.By(v1alpha2.ActorAuthors).Advise("Let the pipeline attest it, and apply its ConfigMap")
 	case v1alpha2.ReasonUnsatisfiable:
-		wait.Problem = "more eligible approvers: " + MissingSeatsPhrase(verdict)
+		wait.Problem = "more eligible approvers: " + MissingApprovalsPhrase(verdict)
 		wait.By(v1alpha2.ActorPlatformTeam, "explain").Advise("Add approvers to the rule, or require fewer approvals")
 		g.adviseSeveralAuthors(wait)
 	case v1alpha2.ReasonOutsideWindow:
@@ -91,15 +91,15 @@ func (g *State) waitForDelay(delay approval.Delay, verdict approval.Verdict) *ef
 }
 
 // adviseSeveralAuthors names the way out for a team whose members have all become authors. The operator cannot see the members of a group.
-func (g *State) adviseSeveralAuthors(wait *effect.Wait) {
+func (g *Gate) adviseSeveralAuthors(wait *effect.Wait) {
 	people := slices.DeleteFunc(slices.Clone(g.candidate.Status.Authors), func(user string) bool { return !g.in.People.IsPerson(user) })
 	if len(people) > 1 && g.promoted.Active != nil {
 		wait.Advise("If too few approvers remain, %s", approval.HowToResetAuthors)
 	}
 }
 
-func (g *State) waitForApprovals(verdict approval.Verdict) *effect.Wait {
-	wait := effect.NewWait(v1alpha2.ReasonAwaitingApproval, "%s", MissingSeatsPhrase(verdict))
+func (g *Gate) waitForApprovals(verdict approval.Verdict) *effect.Wait {
+	wait := effect.NewWait(v1alpha2.ReasonAwaitingApproval, "%s", MissingApprovalsPhrase(verdict))
 	if verdict.ApproveFrom.IsZero() {
 		return wait.By(v1alpha2.ActorApprovers, "diff", "explain", "approve", "reject")
 	}
@@ -120,7 +120,7 @@ func waitForWindow(verdict approval.Verdict) *effect.Wait {
 	return wait
 }
 
-func (g *State) waitForPreconditions() *effect.Wait {
+func (g *Gate) waitForPreconditions() *effect.Wait {
 	unmet := g.UnmetPrecondition()
 	if unmet == nil { // The operator has yet to ask, or a new leader has to ask again.
 		return effect.NewWait(v1alpha2.ReasonPreconditionNotMet, "the precondition results").By(v1alpha2.ActorOperator).Briefly()
@@ -148,13 +148,13 @@ func waitForJudgeableVotes(verdict approval.Verdict) *effect.Wait {
 }
 
 // WaitForReview waits for the review of the earliest use of break-glass. There has to be such a use.
-func (g *State) WaitForReview() *effect.Wait {
+func (g *Gate) WaitForReview() *effect.Wait {
 	first := g.traffic.PendingReviews[0]
 	return effect.NewWait(v1alpha2.ReasonReviewPending, "a review of the break-glass by %s (%q)", first.Requesters(), first.Ticket).
 		By(v1alpha2.ActorApprovers, "review")
 }
 
-func (g *State) waitForSelfTest() *effect.Wait {
+func (g *Gate) waitForSelfTest() *effect.Wait {
 	if g.in.SelfTest.Untested {
 		return effect.NewWait(v1alpha2.ReasonGateNotVerified, "the gate to be verified (%s)", v1alpha2.ReasonGateNotVerified).
 			By(v1alpha2.ActorOperator).Briefly()
@@ -164,7 +164,7 @@ func (g *State) waitForSelfTest() *effect.Wait {
 }
 
 // attestationPhrase names the first subject without a valid attestation.
-func (g *State) attestationPhrase() string {
+func (g *Gate) attestationPhrase() string {
 	for _, provenance := range g.candidate.Status.Provenance {
 		if provenance.Problem != "" && !provenance.VotesSuffice {
 			return "a valid attestation of " + approval.ShortSubject(provenance.Subject)
@@ -173,8 +173,8 @@ func (g *State) attestationPhrase() string {
 	return "valid attestations"
 }
 
-// MissingSeatsPhrase lists the missing approvals, with their eligible approvers: "2 approvals from sre or alice".
-func MissingSeatsPhrase(verdict approval.Verdict) string {
+// MissingApprovalsPhrase lists the missing approvals, with their eligible approvers: "2 approvals from sre or alice".
+func MissingApprovalsPhrase(verdict approval.Verdict) string {
 	phrases := make([]string, 0, len(verdict.Missing))
 	for _, missing := range verdict.Missing {
 		noun := "approval"
@@ -199,7 +199,7 @@ func MissingSeatsPhrase(verdict approval.Verdict) string {
 
 // changeFreezePhrase names the policy that forbids promotions now, and its reason. If several policies do, it names
 // the first by name, as the condition does.
-func (g *State) changeFreezePhrase() string {
+func (g *Gate) changeFreezePhrase() string {
 	policies := slices.DeleteFunc(slices.Clone(g.in.Policies), func(policy approval.Policy) bool { return policy.ChangeFreeze == "" })
 	slices.SortStableFunc(policies, func(a, b approval.Policy) int { return cmp.Compare(a.Name, b.Name) })
 	if len(policies) == 0 {

@@ -13,7 +13,7 @@ import (
 	"github.com/countersign/countersign/internal/apicheck/apirequest"
 	"github.com/countersign/countersign/internal/approval"
 	"github.com/countersign/countersign/internal/rollout/effect"
-	"github.com/countersign/countersign/internal/rollout/internal/text"
+	"github.com/countersign/countersign/internal/rollout/text"
 	"github.com/countersign/countersign/internal/rollout/world"
 )
 
@@ -31,7 +31,7 @@ import (
 
 // askPreconditions declares the runs of the preconditions, and lists their answers for the status. It returns when the yes of each
 // precondition expires.
-func (g *State) askPreconditions() (metUntil map[string]time.Time) {
+func (g *Gate) askPreconditions() (metUntil map[string]time.Time) {
 	names := approval.Preconditions(g.in.Policies)
 	if len(names) == 0 || !g.candidateNeedsPreconditions() {
 		return nil
@@ -57,7 +57,7 @@ func (g *State) askPreconditions() (metUntil map[string]time.Time) {
 }
 
 // candidateNeedsPreconditions reports whether the candidate has its final content, and people have not stopped it.
-func (g *State) candidateNeedsPreconditions() bool {
+func (g *Gate) candidateNeedsPreconditions() bool {
 	cand := g.candidate.Status
 	isCurrent := cand.RevisionHash == g.in.RevisionHash && g.in.StoredRevision(cand.Digest) != nil
 	return isCurrent && cand.Halted == nil && cand.VetoTime == nil && !g.candidate.IsReinstating()
@@ -74,7 +74,7 @@ func newPreconditionRun(template *v1alpha2.CheckTemplate, subject apirequest.Ask
 }
 
 // readAnswer returns the entry of a precondition for the status, and when its yes expires. That time is zero without a yes.
-func (g *State) readAnswer(run effect.CheckRun) (entry v1alpha2.PreconditionStatus, metUntil time.Time) {
+func (g *Gate) readAnswer(run effect.CheckRun) (entry v1alpha2.PreconditionStatus, metUntil time.Time) {
 	result := run.Result(g.in)
 	answer := result.Answer
 	lifetime := world.Seconds(2*run.Check.PeriodSeconds + run.Check.TimeoutSeconds)
@@ -111,14 +111,14 @@ func (g *State) readAnswer(run effect.CheckRun) (entry v1alpha2.PreconditionStat
 }
 
 // storedPrecondition returns the entry of the old status with the same name and digest, or nil.
-func (g *State) storedPrecondition(entry v1alpha2.PreconditionStatus) *v1alpha2.PreconditionStatus {
+func (g *Gate) storedPrecondition(entry v1alpha2.PreconditionStatus) *v1alpha2.PreconditionStatus {
 	return world.Find(g.in.Release.Status.Preconditions, func(stored *v1alpha2.PreconditionStatus) bool {
 		return stored.Name == entry.Name && stored.Digest == entry.Digest
 	})
 }
 
 // addPreconditionToStatus keeps the time of an entry that has not changed, so that the same answer needs no write.
-func (g *State) addPreconditionToStatus(entry v1alpha2.PreconditionStatus) {
+func (g *Gate) addPreconditionToStatus(entry v1alpha2.PreconditionStatus) {
 	entry.Time = g.in.Timestamp()
 	if stored := g.storedPrecondition(entry); stored != nil && stored.Describe() == entry.Describe() {
 		entry.Time = stored.Time
@@ -127,12 +127,12 @@ func (g *State) addPreconditionToStatus(entry v1alpha2.PreconditionStatus) {
 }
 
 // UnmetPrecondition returns the first precondition that does not say yes in the new status, or nil.
-func (g *State) UnmetPrecondition() *v1alpha2.PreconditionStatus {
+func (g *Gate) UnmetPrecondition() *v1alpha2.PreconditionStatus {
 	return world.Find(g.preconditions, func(entry *v1alpha2.PreconditionStatus) bool { return entry.State != v1alpha2.CheckPassed })
 }
 
 // awaitsOnlyRepeatedYes reports whether the gate would be open, if this process had received the answers that the status has.
-func (g *State) awaitsOnlyRepeatedYes() bool {
+func (g *Gate) awaitsOnlyRepeatedYes() bool {
 	allSaidYes := len(g.preconditions) > 0 && g.UnmetPrecondition() == nil
 	return g.Verdict.Reason == v1alpha2.ReasonPreconditionNotMet && allSaidYes && !g.awaitsBreakGlassReview()
 }

@@ -7,7 +7,7 @@ import "github.com/countersign/countersign/internal/rollout/effect"
 
 // jobPermit returns the verification that precedes the start of a Job. It is nil unless the gate is open for Jobs. The
 // first Job waits for everything that a switch waits for, except for Pods that only start later.
-func (g *State) jobPermit() *effect.VerifyGate {
+func (g *Gate) jobPermit() *effect.VerifyGate {
 	if len(g.in.Spec.PrePromotionJobs()) == 0 || !g.MayStart() {
 		return nil
 	}

@@ -14,13 +14,13 @@ import (
 	"github.com/countersign/countersign/internal/approval"
 	"github.com/countersign/countersign/internal/rollout/candidate"
 	"github.com/countersign/countersign/internal/rollout/effect"
-	"github.com/countersign/countersign/internal/rollout/internal/text"
+	"github.com/countersign/countersign/internal/rollout/text"
 	"github.com/countersign/countersign/internal/rollout/world"
 	"github.com/countersign/countersign/internal/text/wording"
 )
 
 // PromoteIfOpen requests a switch to the candidate if there is no blocker. cand is the candidate after it has used its permits.
-func PromoteIfOpen(g State, cand candidate.State) State {
+func PromoteIfOpen(g Gate, cand candidate.Candidate) Gate {
 	g.candidate = cand
 	if !cand.MayChangeIdleColor() || len(g.Blockers()) > 0 {
 		return g
@@ -34,7 +34,7 @@ func PromoteIfOpen(g State, cand candidate.State) State {
 }
 
 // needsOnlyScaleUp reports whether the candidate can be promoted as soon as it has its full size.
-func (g *State) needsOnlyScaleUp() bool {
+func (g *Gate) needsOnlyScaleUp() bool {
 	if !g.candidate.MayChangeIdleColor() || g.candidate.Status.Size == v1alpha2.FullSize {
 		return false
 	}
@@ -42,7 +42,7 @@ func (g *State) needsOnlyScaleUp() bool {
 }
 
 // candidateIsPrepared reports whether the digest of the candidate covers the current spec and its Deployment.
-func (g *State) candidateIsPrepared() bool {
+func (g *Gate) candidateIsPrepared() bool {
 	cand := g.candidate.Status
 	digestIsCurrent := cand.Digest != "" && cand.RevisionHash == g.in.RevisionHash
 	if !digestIsCurrent || !candidate.IsDeployed(cand, g.in.NewestEnvironment(cand.Color)) {
@@ -52,15 +52,15 @@ func (g *State) candidateIsPrepared() bool {
 }
 
 // awaitsAttestations reports whether approvals have to wait, because an unread attestation could name an approver as an author.
-func (g *State) awaitsAttestations() bool { return g.in.Attestations.Unread > 0 && !g.bypassesVotes() }
+func (g *Gate) awaitsAttestations() bool { return g.in.Attestations.Unread > 0 && !g.bypassesVotes() }
 
 // AwaitsImageDigests reports whether an unresolved tag blocks the candidate. Break-glass gets only a warning.
-func (g *State) AwaitsImageDigests() bool {
+func (g *Gate) AwaitsImageDigests() bool {
 	return g.candidate.HasUnresolvedTag() && !g.bypassesVotes()
 }
 
 // bypassesVotes reports whether break-glass or a reinstatement allows the promotion.
-func (g *State) bypassesVotes() bool {
+func (g *Gate) bypassesVotes() bool {
 	reason := g.PromotionReason()
 	return reason == v1alpha2.SwitchBreakGlass || reason == v1alpha2.SwitchReinstate
 }
@@ -68,7 +68,7 @@ func (g *State) bypassesVotes() bool {
 // awaitsAuditRecords reports whether the operator cannot store the AuditRecord of a promotion now. The earlier records of the
 // Release have to be stored first. If the cluster has no capacity for more AuditRecords, break-glass and a reinstatement still
 // work.
-func (g *State) awaitsAuditRecords() bool {
+func (g *Gate) awaitsAuditRecords() bool {
 	if g.in.Audit.HasBacklog {
 		return true
 	}
@@ -76,7 +76,7 @@ func (g *State) awaitsAuditRecords() bool {
 }
 
 // waitForAuditRecords says why awaitsAuditRecords is true.
-func (g *State) waitForAuditRecords() *effect.Wait {
+func (g *Gate) waitForAuditRecords() *effect.Wait {
 	if g.in.Audit.HasBacklog {
 		return effect.WaitFor("%s", text.Sentences("the audit record of an earlier change", g.in.Audit.Failure))
 	}
@@ -85,7 +85,7 @@ func (g *State) waitForAuditRecords() *effect.Wait {
 
 // newPromotion returns the request for the switch to the candidate. It has everything that the operator needs to observe
 // the revision, and to roll back to it later.
-func (g *State) newPromotion() *effect.SwitchRequest {
+func (g *Gate) newPromotion() *effect.SwitchRequest {
 	cand := g.candidate.Status
 	target := g.in.StoredRevision(cand.Digest).Status()
 	target.Color = cand.Color
@@ -124,7 +124,7 @@ func (g *State) newPromotion() *effect.SwitchRequest {
 
 // addRoutes gives the target of a promotion its Services. The switch also moves those that the spec no longer lists, unless their team
 // has Pods for them. They lose their protection only if the approved revision shows that, which a reinstated one may not.
-func (g *State) addRoutes(target *v1alpha2.RevisionStatus) {
+func (g *Gate) addRoutes(target *v1alpha2.RevisionStatus) {
 	active := g.promoted.Active
 	stillProtected := active.PromotedPorts()
 	for _, name := range g.in.StoredRevision(target.Digest).RemovedServices {
@@ -163,7 +163,7 @@ func approversOf(verdict approval.Verdict) []string {
 
 // portsReplacedBy lists the ports that a rollback of a revision has to restore. These are the current ports of a Service, unless that
 // Service was recreated with other ports than the active revision had.
-func (g *State) portsReplacedBy(wanted []v1alpha2.RoutedService) (replaced []v1alpha2.RoutedService) {
+func (g *Gate) portsReplacedBy(wanted []v1alpha2.RoutedService) (replaced []v1alpha2.RoutedService) {
 	for i := range g.in.Services {
 		svc := &g.in.Services[i]
 		before := g.in.LostPorts(g.promoted.Active, svc)

@@ -15,7 +15,7 @@ import (
 // IsClosedForPods reports whether the candidate starts after its approval, and must not run now. It ignores the
 // self-test, because a new leader has not run it yet. Otherwise, each restart of the operator would stop approved Pods. For the
 // same reason, it does not wait until that leader has reevaluated the preconditions.
-func IsClosedForPods(in *world.World, services traffic.State, revisions promoted.Revisions, cand candidate.State) bool {
+func IsClosedForPods(in *world.World, services traffic.Services, revisions promoted.Revisions, cand candidate.Candidate) bool {
 	if cand.Status == nil || !in.StartsAfterApproval() {
 		return false
 	}
@@ -23,12 +23,12 @@ func IsClosedForPods(in *world.World, services traffic.State, revisions promoted
 	return g.isClosedForRunningCode()
 }
 
-func (g *State) isClosedForRunningCode() bool {
+func (g *Gate) isClosedForRunningCode() bool {
 	return g.candidate.Status != nil && g.PromotionReason() == "" && !g.awaitsOnlyRepeatedYes()
 }
 
 // inPlacePermit returns the Verification for the new workloads that start before the switch. It is nil if they have to wait.
-func (g *State) inPlacePermit() *effect.VerifyGate {
+func (g *Gate) inPlacePermit() *effect.VerifyGate {
 	if !g.MayStart() || g.awaitsAuditRecords() {
 		return nil
 	}
@@ -36,7 +36,7 @@ func (g *State) inPlacePermit() *effect.VerifyGate {
 }
 
 // Permits returns what the candidate may do in this decision.
-func (g *State) Permits() candidate.Permits {
+func (g *Gate) Permits() candidate.Permits {
 	return candidate.Permits{
 		RunJobs:         g.jobPermit(),
 		StartPods:       g.podPermit(),
@@ -49,11 +49,11 @@ func (g *State) Permits() candidate.Permits {
 
 // MayStart reports whether the gate is open for a start: of a pre-promotion Job, or of Pods that wait for the approval.
 // The action from Verification has to precede the action that starts them.
-func (g *State) MayStart() bool {
+func (g *Gate) MayStart() bool {
 	if !g.candidate.MayChangeIdleColor() || g.waitForPreparation() != nil || g.awaitsAttestations() {
 		return false
 	}
-	if g.PromotionReason() == "" || !g.in.SelfTest.Intact || g.in.Audit.StartFailed {
+	if g.PromotionReason() == "" || !g.in.SelfTest.Passed || g.in.Audit.StartFailed {
 		return false
 	}
 	// If no code of the candidate has run yet, its start waits for the AuditRecords as its promotion would.
@@ -62,7 +62,7 @@ func (g *State) MayStart() bool {
 }
 
 // Verification returns the action that makes the operator confirm a start like a promotion. Call it only if MayStart is true.
-func (g *State) Verification() effect.VerifyGate {
+func (g *Gate) Verification() effect.VerifyGate {
 	reason := g.PromotionReason()
 	verify := effect.VerifyGate{
 		Reason:     reason,
@@ -77,7 +77,7 @@ func (g *State) Verification() effect.VerifyGate {
 }
 
 // podPermit returns the Verification for the Pods of a candidate that starts after its approval. It is nil if they have to wait.
-func (g *State) podPermit() *effect.VerifyGate {
+func (g *Gate) podPermit() *effect.VerifyGate {
 	if !g.candidate.NeedsPermitToStart() || !g.MayStart() || !g.candidate.JobsDone() {
 		return nil
 	}

@@ -9,12 +9,12 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha2"
 	"github.com/countersign/countersign/internal/rollout/health"
-	"github.com/countersign/countersign/internal/rollout/internal/text"
+	"github.com/countersign/countersign/internal/rollout/text"
 	"github.com/countersign/countersign/internal/rollout/world"
 )
 
 // reportHealth says what is wrong with a workload, and records whether it failed before the promotion reached it.
-func (s *State) reportHealth(workload *v1alpha2.Workload, object *world.Instance, status *v1alpha2.InPlaceStatus) {
+func (s *Workloads) reportHealth(workload *v1alpha2.Workload, object *world.Instance, status *v1alpha2.InPlaceStatus) {
 	slot := object.Slot
 	isWritten := status.Written != ""
 	subject := health.Workload{Instance: object, HasService: v1alpha2.ServesTraffic(s.active.Services, workload.Name)}
@@ -48,7 +48,7 @@ func (s *State) reportHealth(workload *v1alpha2.Workload, object *world.Instance
 }
 
 // WithUpdateState adds what the in-place update knows about a workload of the active revision.
-func (s *State) WithUpdateState(subject health.Workload) health.Workload {
+func (s *Workloads) WithUpdateState(subject health.Workload) health.Workload {
 	workload := s.activeContent.Workload(subject.Slot.Workload)
 	subject.AwaitsContent = !s.HasActiveContent(subject.Slot)
 	subject.IsExcused = workload == nil || statusOf(s.Status, subject.Slot).FailedBefore || s.awaitsOldPods(workload)
@@ -57,7 +57,7 @@ func (s *State) WithUpdateState(subject health.Workload) health.Workload {
 }
 
 // AllHaveActiveContent reports whether the operator has written each in-place workload of the active revision.
-func (s *State) AllHaveActiveContent() bool {
+func (s *Workloads) AllHaveActiveContent() bool {
 	if s.activeContent == nil {
 		return len(s.Status) == 0
 	}
@@ -65,7 +65,7 @@ func (s *State) AllHaveActiveContent() bool {
 }
 
 // rollbackWouldChange reports whether a rollback would change a workload.
-func (s *State) rollbackWouldChange(workload *v1alpha2.Workload) bool {
+func (s *Workloads) rollbackWouldChange(workload *v1alpha2.Workload) bool {
 	previous := s.previousContent.Workload(workload.Name)
 	return previous == nil || hashOf(render(s.previousContent, previous)) != hashOf(render(s.activeContent, workload))
 }

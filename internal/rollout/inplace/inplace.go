@@ -32,7 +32,7 @@ import (
 	"github.com/countersign/countersign/internal/revision/configcopy"
 	"github.com/countersign/countersign/internal/revision/digest"
 	"github.com/countersign/countersign/internal/rollout/effect"
-	"github.com/countersign/countersign/internal/rollout/internal/text"
+	"github.com/countersign/countersign/internal/rollout/text"
 	"github.com/countersign/countersign/internal/rollout/world"
 	"github.com/countersign/countersign/internal/workload/unmanaged"
 )
@@ -43,8 +43,8 @@ const recheckDelay = time.Second
 // epochBeforePromotion is the epoch that the operator writes to a CronJob until the first promotion.
 const epochBeforePromotion = "0"
 
-// State is the state of the in-place workloads, with the writes that they need.
-type State struct {
+// Workloads are the in-place workloads, with the writes that they need.
+type Workloads struct {
 	// in is the input of the decision, and out collects what this stage decides.
 	in  *world.World
 	out effect.Output
@@ -71,15 +71,15 @@ type State struct {
 }
 
 // Output returns the writes, events and faults of the workloads.
-func (s *State) Output() effect.Output { return s.out }
+func (s *Workloads) Output() effect.Output { return s.out }
 
 // FromStatus returns the state that the status has stored. It decides nothing.
-func FromStatus(in *world.World) State {
-	return State{Status: in.Release.Status.InPlaceWorkloads, FormerReplicas: in.Release.Status.FormerReplicas}
+func FromStatus(in *world.World) Workloads {
+	return Workloads{Status: in.Release.Status.InPlaceWorkloads, FormerReplicas: in.Release.Status.FormerReplicas}
 }
 
 // FillStatus sets the fields of the status that this package owns.
-func (s *State) FillStatus(status *v1alpha2.ReleaseStatus) {
+func (s *Workloads) FillStatus(status *v1alpha2.ReleaseStatus) {
 	status.InPlaceWorkloads = s.Status
 	status.FormerReplicas = s.FormerReplicas
 }
@@ -100,13 +100,13 @@ func instances(in *world.World) (all []*world.Instance) {
 }
 
 // HasActiveContent reports whether the object in a slot has the content of the active revision.
-func (s *State) HasActiveContent(slot v1alpha2.Slot) bool {
+func (s *Workloads) HasActiveContent(slot v1alpha2.Slot) bool {
 	return statusOf(s.Status, slot).Written != ""
 }
 
 // Watch compares the workloads with the active revision. previous is the target of an automatic rollback, or nil.
-func Watch(in *world.World, active *v1alpha2.ActiveStatus, previous *v1alpha2.RevisionStatus) State {
-	s := State{in: in, out: effect.NewOutput(in), active: active, FormerReplicas: maps.Clone(in.Release.Status.FormerReplicas)}
+func Watch(in *world.World, active *v1alpha2.ActiveStatus, previous *v1alpha2.RevisionStatus) Workloads {
+	s := Workloads{in: in, out: effect.NewOutput(in), active: active, FormerReplicas: maps.Clone(in.Release.Status.FormerReplicas)}
 	if active == nil {
 		s.keepInitialCronJobs()
 		return s
@@ -128,7 +128,7 @@ func Watch(in *world.World, active *v1alpha2.ActiveStatus, previous *v1alpha2.Re
 }
 
 // syncAll makes Deployments and CronJobs run the wanted workloads, and notes which of the objects run a workload that is not wanted.
-func (s *State) syncAll(wanted []v1alpha2.Workload, objects []*world.Instance) {
+func (s *Workloads) syncAll(wanted []v1alpha2.Workload, objects []*world.Instance) {
 	for i := range wanted {
 		status := s.sync(&wanted[i])
 		s.Status = append(s.Status, status)
@@ -150,7 +150,7 @@ const drainDelay = 5 * time.Second
 
 // RemoveOthers removes the workloads that the active revision does not have, except the kept ones. Those that were behind a Service until
 // the last switch stay until the traffic has left them. last can be nil.
-func RemoveOthers(s State, kept, formerBackends []v1alpha2.Slot, last *v1alpha2.SwitchStatus) State {
+func RemoveOthers(s Workloads, kept, formerBackends []v1alpha2.Slot, last *v1alpha2.SwitchStatus) Workloads {
 	s.FormerReplicas = maps.Clone(s.FormerReplicas)
 	for _, object := range s.unwanted {
 		if slices.Contains(kept, object.Slot) {
@@ -171,7 +171,7 @@ func RemoveOthers(s State, kept, formerBackends []v1alpha2.Slot, last *v1alpha2.
 
 // keepInitialCronJobs runs the CronJobs as they ran before the Release existed, because the operator has suspended their
 // sources. It leaves alone the objects from a backup or from an earlier Release.
-func (s *State) keepInitialCronJobs() {
+func (s *Workloads) keepInitialCronJobs() {
 	initialDigest := s.in.Release.Status.AdoptedDigest
 	initial := s.in.StoredRevision(initialDigest)
 	if s.in.InitialRevision == nil && initialDigest == "" && len(s.in.SpecProblems) == 0 {
@@ -190,7 +190,7 @@ func (s *State) keepInitialCronJobs() {
 
 // mayRunBeforePromotion reports whether the operator runs a workload of the initial revision in place of its source. The
 // operator starts nothing that a policy would deny without the Release.
-func (s *State) mayRunBeforePromotion(workload v1alpha2.Workload) bool {
+func (s *Workloads) mayRunBeforePromotion(workload v1alpha2.Workload) bool {
 	source := s.in.SourceOf(workload.Name)
 	// The spec can have changed its sources since the operator stored the revision.
 	hasSameSource := workload.Kind == v1alpha2.CronJobKind && source.CronJob && workload.Source == source.Name
@@ -211,7 +211,7 @@ func (s *State) mayRunBeforePromotion(workload v1alpha2.Workload) bool {
 }
 
 // reportLostRevision leaves the workloads as they are, because the content of the active revision is unknown.
-func (s *State) reportLostRevision() {
+func (s *Workloads) reportLostRevision() {
 	for _, object := range instances(s.in) {
 		if object.IsManaged() {
 			s.Status = append(s.Status, v1alpha2.InPlaceStatus{
@@ -232,7 +232,7 @@ func (s *State) reportLostRevision() {
 }
 
 // lastStatus returns what the status said about a workload before this decision.
-func (s *State) lastStatus(slot v1alpha2.Slot) v1alpha2.InPlaceStatus {
+func (s *Workloads) lastStatus(slot v1alpha2.Slot) v1alpha2.InPlaceStatus {
 	return statusOf(s.in.Release.Status.InPlaceWorkloads, slot)
 }
 
@@ -244,7 +244,7 @@ func statusOf(all []v1alpha2.InPlaceStatus, slot v1alpha2.Slot) v1alpha2.InPlace
 }
 
 // sync updates the object of one workload of the active revision, and returns the new status of the workload.
-func (s *State) sync(workload *v1alpha2.Workload) v1alpha2.InPlaceStatus {
+func (s *Workloads) sync(workload *v1alpha2.Workload) v1alpha2.InPlaceStatus {
 	object := InstanceOf(s.in, workload)
 	status := v1alpha2.InPlaceStatus{Kind: workload.Kind, Name: workload.Name, Replicas: object.Replicas, Suspended: object.Suspended}
 	if object.HasServingPod() { // the status of the Deployment can be late
@@ -283,7 +283,7 @@ func (s *State) sync(workload *v1alpha2.Workload) v1alpha2.InPlaceStatus {
 //	A       B       The object is up to date. The status has the fingerprint A/B.
 //	A       C       The object was modified. The operator restores it, and sends an event.
 //	D       B       Another revision is active. The operator writes D.
-func (s *State) updateObject(workload *v1alpha2.Workload, object *world.Instance, status *v1alpha2.InPlaceStatus) {
+func (s *Workloads) updateObject(workload *v1alpha2.Workload, object *world.Instance, status *v1alpha2.InPlaceStatus) {
 	wanted := render(s.activeContent, workload)
 	write := effect.ApplyInPlace{
 		Seen:    effect.SeenInstanceOf(object),
@@ -326,7 +326,7 @@ func (s *State) updateObject(workload *v1alpha2.Workload, object *world.Instance
 
 // replaceUntrustedPods adds a restart to a write if Pods had its content hash before their namespace was protected. Kubernetes would
 // keep them, although their images may have been changed. An administrator has vouched for the Pods of a restored revision.
-func (s *State) replaceUntrustedPods(content *v1alpha2.Workload, object *world.Instance) {
+func (s *Workloads) replaceUntrustedPods(content *v1alpha2.Workload, object *world.Instance) {
 	isRestored := s.active.RevisionNumber == 0
 	isUntrusted := slices.Contains(s.in.Namespace.UntrustedNames, v1alpha2.ContentHashOf(content.Template.Labels))
 	if object.Exists && isUntrusted && !isRestored {
@@ -338,7 +338,7 @@ func fingerprint(sent, stored string) string { return sent + "/" + stored }
 
 // hasContent reports whether an object is the result of writing the content with a hash, and perhaps of a later restart. The status
 // is one decision behind the operator's last write.
-func (s *State) hasContent(object *world.Instance, hash string) bool {
+func (s *Workloads) hasContent(object *world.Instance, hash string) bool {
 	recorded := s.lastStatus(object.Slot).Written
 	if recorded == fingerprint(hash, object.TemplateHash) {
 		return true
@@ -369,7 +369,7 @@ func changesSettings(write effect.ApplyInPlace, object *world.Instance) bool {
 
 // awaitsOldPods reports whether a workload must not run beside the Pods that its source had before the Release. Only its
 // start waits. Otherwise any user could keep a running workload at its content, by giving the source a ReplicaSet that never ends.
-func (s *State) awaitsOldPods(workload *v1alpha2.Workload) bool {
+func (s *Workloads) awaitsOldPods(workload *v1alpha2.Workload) bool {
 	return workload.UsesRecreate() && !InstanceOf(s.in, workload).Exists && s.in.OldPodsRemain(workload)
 }
 
@@ -412,7 +412,7 @@ func copiesOf(rendered *v1alpha2.Workload, config []v1alpha2.ConfigSnapshot) []v
 }
 
 // shouldSuspend reports whether a CronJob should start no Jobs. If the newest spec does not describe it, it stays as it is.
-func (s *State) shouldSuspend(workload *v1alpha2.Workload, object *world.Instance) bool {
+func (s *Workloads) shouldSuspend(workload *v1alpha2.Workload, object *world.Instance) bool {
 	if workload.Kind != v1alpha2.CronJobKind {
 		return false
 	}
@@ -427,7 +427,7 @@ func (s *State) shouldSuspend(workload *v1alpha2.Workload, object *world.Instanc
 
 // remove deletes a workload that the active revision does not have. The deletion of a CronJob would end its Jobs. So
 // the operator first suspends a CronJob, and waits for its Jobs.
-func (s *State) remove(object *world.Instance, mayHaveTraffic bool) {
+func (s *Workloads) remove(object *world.Instance, mayHaveTraffic bool) {
 	status := v1alpha2.InPlaceStatus{
 		Kind:      object.Slot.Kind,
 		Name:      object.Slot.Workload,

@@ -15,7 +15,7 @@ import (
 // newest spec no longer says how many Pods it needs. So status.formerReplicas keeps its size from its removal until it is
 // available again. Until then, an in-place workload that had replaced it keeps doing the work.
 
-func (s *State) rememberSize(deployment *world.Instance) {
+func (s *Workloads) rememberSize(deployment *world.Instance) {
 	if s.FormerReplicas == nil {
 		s.FormerReplicas = map[string]int32{}
 	}
@@ -24,7 +24,7 @@ func (s *State) rememberSize(deployment *world.Instance) {
 
 // rememberSizesOfRemoved records the blue/green Deployments of the previous revision whose workloads the active one lacks. It takes the
 // size only once, because the replacement of their Pods changes it.
-func (s *State) rememberSizesOfRemoved(previous world.Environment) {
+func (s *Workloads) rememberSizesOfRemoved(previous world.Environment) {
 	active := s.in.WorkloadsOf(&s.active.RevisionStatus)
 	for _, deployment := range previous {
 		_, isKnown := s.FormerReplicas[deployment.Slot.Workload]
@@ -35,7 +35,7 @@ func (s *State) rememberSizesOfRemoved(previous world.Environment) {
 }
 
 // isBeingRestored reports whether a workload has returned, and still has time to become available.
-func (s *State) isBeingRestored(workload *v1alpha2.Workload, status v1alpha2.InPlaceStatus) bool {
+func (s *Workloads) isBeingRestored(workload *v1alpha2.Workload, status v1alpha2.InPlaceStatus) bool {
 	_, wasRemoved := s.FormerReplicas[workload.Name]
 	if !wasRemoved || workload.Kind != v1alpha2.Deployment || workload.UsesRecreate() {
 		return false
@@ -47,7 +47,7 @@ func (s *State) isBeingRestored(workload *v1alpha2.Workload, status v1alpha2.InP
 
 // forgetUnneededSizes drops the size of a workload that has finished its return, or that no stored revision has. s.Status begins
 // with the wanted workloads.
-func (s *State) forgetUnneededSizes(wanted []v1alpha2.Workload) {
+func (s *Workloads) forgetUnneededSizes(wanted []v1alpha2.Workload) {
 	for i := range wanted {
 		if InstanceOf(s.in, &wanted[i]).Exists && !s.isBeingRestored(&wanted[i], s.Status[i]) {
 			delete(s.FormerReplicas, wanted[i].Name)

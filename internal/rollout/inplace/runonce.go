@@ -16,7 +16,7 @@ const runWithin = 5 * time.Minute
 
 // runOnceIfRequested starts the approved Job of a CronJob on request, also if the CronJob is suspended. The name of the Job
 // follows from the request, and the status stores the request once the Job exists.
-func (s *State) runOnceIfRequested(workload *v1alpha2.Workload, object *world.Instance, status *v1alpha2.InPlaceStatus) {
+func (s *Workloads) runOnceIfRequested(workload *v1alpha2.Workload, object *world.Instance, status *v1alpha2.InPlaceStatus) {
 	status.RunRequest = s.lastStatus(object.Slot).RunRequest
 	if workload.Kind != v1alpha2.CronJobKind || status.Written == "" {
 		return

@@ -15,17 +15,17 @@ import (
 	"github.com/countersign/countersign/internal/rollout/effect"
 	"github.com/countersign/countersign/internal/rollout/health"
 	"github.com/countersign/countersign/internal/rollout/inplace"
-	"github.com/countersign/countersign/internal/rollout/internal/text"
 	"github.com/countersign/countersign/internal/rollout/jobrun"
 	"github.com/countersign/countersign/internal/rollout/promoted"
 	"github.com/countersign/countersign/internal/rollout/standby"
+	"github.com/countersign/countersign/internal/rollout/text"
 	"github.com/countersign/countersign/internal/rollout/world"
 	"github.com/countersign/countersign/internal/text/wording"
 )
 
 // runChecks runs the checks of the active revision that are no Jobs, except those of workloads at zero replicas.
 func runChecks(
-	in *world.World, out *effect.Output, r promoted.Revisions, inPlace inplace.State,
+	in *world.World, out *effect.Output, r promoted.Revisions, inPlace inplace.Workloads,
 ) (results checklist.List, checks []health.Check) {
 	const attempt = 0 // only the checks of a candidate can be repeated
 	active := r.Active
@@ -55,7 +55,7 @@ func isSkipped(in *world.World, check v1alpha2.Check, tested *world.Instance) bo
 
 // deploymentToTest returns the Deployment that a check of the active revision tests. The result has no Pods until an in-place update
 // has written that revision.
-func deploymentToTest(in *world.World, r promoted.Revisions, inPlace inplace.State, check v1alpha2.Check) *world.Instance {
+func deploymentToTest(in *world.World, r promoted.Revisions, inPlace inplace.Workloads, check v1alpha2.Check) *world.Instance {
 	tested := world.TestedBy(check, r.Instances(in))
 	if tested.Slot.IsInPlace() && !inPlace.HasActiveContent(tested.Slot) {
 		return &world.Instance{}
@@ -65,7 +65,7 @@ func deploymentToTest(in *world.World, r promoted.Revisions, inPlace inplace.Sta
 
 // RequiredCheckWithoutPods names a check that a policy requires, and whose workload is at zero replicas, or is empty. Scaling needs no
 // approval, so an author could otherwise skip the check.
-func RequiredCheckWithoutPods(in *world.World, r promoted.Revisions, inPlace inplace.State) string {
+func RequiredCheckWithoutPods(in *world.World, r promoted.Revisions, inPlace inplace.Workloads) string {
 	for _, check := range r.Active.PostPromotion {
 		isRequired := check.TemplateRef != nil && slices.Contains(approval.RequiredTemplates(in.Policies), check.TemplateRef.Name)
 		if isRequired && isSkipped(in, check, deploymentToTest(in, r, inPlace, check)) {
@@ -79,7 +79,7 @@ func RequiredCheckWithoutPods(in *world.World, r promoted.Revisions, inPlace inp
 // two revisions, and a database that fails for both may have been the cause. measureAfterRollback runs that query for the
 // restored revision, as long as the failed one would have been observed. The query may not fit that revision, so only a
 // clear failure counts.
-func measureAfterRollback(in *world.World, out *effect.Output, r promoted.Revisions, inPlace inplace.State) {
+func measureAfterRollback(in *world.World, out *effect.Output, r promoted.Revisions, inPlace inplace.Workloads) {
 	rolledBack := cmp.Or(in.Release.Status.RolledBack, &v1alpha2.RolledBackStatus{})
 	isFailedQuery := func(check v1alpha2.Check) bool { return check.Name == rolledBack.Evidence.Check && check.IsQuery() }
 	i := slices.IndexFunc(rolledBack.PostPromotion, isFailedQuery)
@@ -118,7 +118,7 @@ func RunningJobCheck(r promoted.Revisions) string {
 // runJobChecks starts and follows the checks that are Jobs, and appends them to the other checks of the active revision. A Job runs only
 // once, so the operator repeats it if its failure may have another cause than the revision.
 func runJobChecks(
-	in *world.World, out *effect.Output, r promoted.Revisions, inPlace inplace.State, hasAllTraffic bool, others []health.Check,
+	in *world.World, out *effect.Output, r promoted.Revisions, inPlace inplace.Workloads, hasAllTraffic bool, others []health.Check,
 ) (results checklist.List, checks []health.Check) {
 	results = slices.Clone(r.Checks)
 	checks = slices.Clone(others)

@@ -68,7 +68,7 @@ type Result struct {
 
 // Step judges both revisions, and counts the time in which the active one is healthy. It pauses while a switch changes that revision.
 func Step(
-	in *world.World, out *effect.Output, r promoted.Revisions, services traffic.State, inPlace inplace.State,
+	in *world.World, out *effect.Output, r promoted.Revisions, services traffic.Services, inPlace inplace.Workloads,
 ) (promoted.Revisions, Result) {
 	if !r.IsObserving() || services.UnfinishedPromotion() != nil || services.IsRollingBack() || services.Request != nil {
 		return r, Result{}
@@ -106,7 +106,7 @@ func Step(
 
 // judge runs the checks of both revisions, and applies the rollback policy.
 func judge(
-	in *world.World, out *effect.Output, r promoted.Revisions, inPlace inplace.State, hasAllTraffic bool,
+	in *world.World, out *effect.Output, r promoted.Revisions, inPlace inplace.Workloads, hasAllTraffic bool,
 ) (promoted.Revisions, Result) {
 	r = r.Clone()
 	var result Result
@@ -279,7 +279,9 @@ func reportOutage(in *world.World, out *effect.Output, r promoted.Revisions) {
 }
 
 // Conclude ends the observation on request, records the images of a revision that has passed it, and follows up on a rollback.
-func Conclude(in *world.World, out *effect.Output, r promoted.Revisions, services traffic.State, inPlace inplace.State) promoted.Revisions {
+func Conclude(
+	in *world.World, out *effect.Output, r promoted.Revisions, services traffic.Services, inPlace inplace.Workloads,
+) promoted.Revisions {
 	if r.KeepsStandby(in) && !services.IsSwitching() && !r.TargetIsReapplied && r.HasNewerSpec(in) {
 		r = endIfRequested(in, out, r)
 	}

@@ -13,9 +13,9 @@ import (
 	"github.com/countersign/countersign/api/v1alpha2"
 	"github.com/countersign/countersign/internal/rollout/checklist"
 	"github.com/countersign/countersign/internal/rollout/effect"
-	. "github.com/countersign/countersign/internal/rollout/internal/stagetest"
-	"github.com/countersign/countersign/internal/rollout/internal/stagetest/promotedtest"
 	"github.com/countersign/countersign/internal/rollout/observation"
+	. "github.com/countersign/countersign/internal/rollout/stagetest"
+	"github.com/countersign/countersign/internal/rollout/stagetest/promotedtest"
 	"github.com/countersign/countersign/internal/rollout/standby"
 	"github.com/countersign/countersign/internal/rollout/world"
 )

@@ -15,9 +15,9 @@ import (
 	"github.com/countersign/countersign/internal/rollout/checklist"
 	"github.com/countersign/countersign/internal/rollout/effect"
 	"github.com/countersign/countersign/internal/rollout/health"
-	"github.com/countersign/countersign/internal/rollout/internal/text"
 	"github.com/countersign/countersign/internal/rollout/promoted"
 	"github.com/countersign/countersign/internal/rollout/standby"
+	"github.com/countersign/countersign/internal/rollout/text"
 	"github.com/countersign/countersign/internal/rollout/world"
 )
 

@@ -35,7 +35,7 @@ func WasWrittenFrom(in *world.World, of *v1alpha2.RevisionStatus, deployments ..
 }
 
 // Unmodified returns the Instances that are as the operator has written them for the active revision.
-func (r Revisions) Unmodified(in *world.World, inPlace inplace.State) world.Environment {
+func (r Revisions) Unmodified(in *world.World, inPlace inplace.Workloads) world.Environment {
 	return slices.DeleteFunc(r.Instances(in), func(instance *world.Instance) bool {
 		if instance.Slot.IsInPlace() {
 			return !inPlace.HasActiveContent(instance.Slot)
@@ -66,7 +66,7 @@ func ContentOf(in *world.World, of *v1alpha2.RevisionStatus) colors.Content {
 // ClaimActive gives the active Deployments their size, also those that are updated in place. It restores the blue/green ones that were
 // modified or deleted. stopped are those that a rollback needs to have no Pods.
 func ClaimActive(
-	in *world.World, out *effect.Output, r Revisions, services traffic.State, unmodified, stopped world.Environment,
+	in *world.World, out *effect.Output, r Revisions, services traffic.Services, unmodified, stopped world.Environment,
 ) colors.Claim {
 	claim := colors.Claim{Role: colors.Active, Color: r.Active.Color, Because: "the active revision follows the replicas of the spec"}
 	claim.Deployments = slices.DeleteFunc(r.Instances(in), func(d *world.Instance) bool {

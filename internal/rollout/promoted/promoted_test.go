@@ -8,10 +8,10 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha2"
 	"github.com/countersign/countersign/internal/rollout/health"
-	. "github.com/countersign/countersign/internal/rollout/internal/stagetest"
-	"github.com/countersign/countersign/internal/rollout/internal/stagetest/promotedtest"
 	"github.com/countersign/countersign/internal/rollout/promoted"
 	"github.com/countersign/countersign/internal/rollout/restart"
+	. "github.com/countersign/countersign/internal/rollout/stagetest"
+	"github.com/countersign/countersign/internal/rollout/stagetest/promotedtest"
 	"github.com/countersign/countersign/internal/rollout/standby"
 )
 
@@ -38,7 +38,7 @@ func TestRecordingARollback(t *testing.T) {
 			"event RolledBack, active.color=green, -active.completionTime, active.digest=d0, active.epoch=2, " +
 				"-active.observedSeconds, active.revisionHash=r0, active.startTime=now, active.templateHash=h0, -previous"},
 		{"a half-finished promotion changes no rights", func(p *Case) {
-			p.Status.Switch.To, p.Status.Active.Replaced, p.Status.Active.Restored = p.Status.Active.RevisionStatus, "d0", true
+			p.Status.Switch.To, p.Status.Active.Replaced, p.Status.Active.Reinstated = p.Status.Active.RevisionStatus, "d0", true
 		}, "event RolledBack, -active.completionTime, active.epoch=2, -active.observedSeconds, +active.retired, active.startTime=now, -previous"},
 		{"it cancels a restart", All(NoActive, func(p *Case) { p.Status.Switch.To.Restart = &v1alpha2.RestartStatus{Number: 1} }),
 			"event RestartCanceled, event RolledBack, +active, -previous"},

@@ -38,7 +38,7 @@ const (
 //
 // The shortage and the limit end as soon as all 6 Pods of blue have capacity. If the shortage gets worse, so that only 3 Pods
 // of blue have capacity, the timers restart.
-func TrackShortage(in *world.World, out *effect.Output, r Revisions, services traffic.State) Revisions {
+func TrackShortage(in *world.World, out *effect.Output, r Revisions, services traffic.Services) Revisions {
 	if r.Active == nil {
 		return r
 	}
@@ -89,7 +89,7 @@ func nextShortage(last *v1alpha2.ShortageStatus, podsWithCapacity int32, now met
 }
 
 // idleColorMayYield reports whether the idle color neither has traffic, nor is about to get it in a rollback.
-func (r Revisions) idleColorMayYield(in *world.World, services traffic.State) bool {
+func (r Revisions) idleColorMayYield(in *world.World, services traffic.Services) bool {
 	mayRollBackSoon := r.KeepsStandby(in) && (r.Active.UnreadyTime != nil || r.Active.FailureTime != nil)
 	return !mayRollBackSoon && !services.IsSwitching() && !r.TargetIsRedeploying && !services.CanReach(r.Active.Color.Other())
 }

@@ -12,8 +12,8 @@ import (
 	"github.com/countersign/countersign/internal/rollout/checklist"
 	"github.com/countersign/countersign/internal/rollout/effect"
 	"github.com/countersign/countersign/internal/rollout/health"
-	"github.com/countersign/countersign/internal/rollout/internal/text"
 	"github.com/countersign/countersign/internal/rollout/restart"
+	"github.com/countersign/countersign/internal/rollout/text"
 	"github.com/countersign/countersign/internal/rollout/world"
 )
 
@@ -25,7 +25,7 @@ func AfterSwitch(in *world.World, out *effect.Output, r Revisions, sw *v1alpha2.
 	next := v1alpha2.ActiveStatus{RevisionStatus: *sw.To.DeepCopy(), Epoch: sw.Epoch, StartTime: in.Timestamp()}
 	switch {
 	case sw.Reason.Promotes():
-		next.Restored = sw.Reason == v1alpha2.SwitchReinstate
+		next.Reinstated = sw.Reason == v1alpha2.SwitchReinstate
 		return afterPromotion(in, out, r, next)
 	case sw.Reason == v1alpha2.SwitchRollback:
 		r = afterRollback(in, out, r, next)
@@ -52,7 +52,7 @@ func afterPromotion(in *world.World, out *effect.Output, r Revisions, next v1alp
 	if standby != nil {
 		next.Replaced = standby.Digest
 	}
-	if next.Restored { // its Pods are new
+	if next.Reinstated { // its Pods are new
 		next.RevisionStatus = restart.Cancel(in, out, next.RevisionStatus)
 	}
 	r.Active = &next
@@ -106,7 +106,7 @@ func afterRollback(in *world.World, out *effect.Output, r Revisions, next v1alph
 		if before.Color == next.Color { // the promotion did not finish, so the same revision stays active
 			cold = r.Redeployable()
 			next.Replaced = before.Replaced
-			next.Restored = before.Restored
+			next.Reinstated = before.Reinstated
 			next.ServicesToReclaim = before.ServicesToReclaim
 		} else {
 			r.RolledBack = before
@@ -157,7 +157,7 @@ func afterRestore(in *world.World, r Revisions, next v1alpha2.ActiveStatus) Revi
 		return EndObservation(in, r, "")
 	}
 	was := memory.Active.DeepCopy()
-	next.Restored = was.Restored
+	next.Reinstated = was.Reinstated
 	next.ServicesToReclaim = was.ServicesToReclaim
 	next.Failed = was.Failed
 	target := was.Retired

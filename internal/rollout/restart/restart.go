@@ -15,7 +15,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha2"
 	"github.com/countersign/countersign/internal/rollout/effect"
-	"github.com/countersign/countersign/internal/rollout/internal/text"
+	"github.com/countersign/countersign/internal/rollout/text"
 	"github.com/countersign/countersign/internal/rollout/traffic"
 	"github.com/countersign/countersign/internal/rollout/world"
 	"github.com/countersign/countersign/internal/text/wording"
@@ -23,7 +23,7 @@ import (
 
 // Track adds a requested restart to the active revision, and reports when all Pods are new.
 func Track(
-	in *world.World, out *effect.Output, active *v1alpha2.ActiveStatus, services traffic.State, unmodified world.Environment,
+	in *world.World, out *effect.Output, active *v1alpha2.ActiveStatus, services traffic.Services, unmodified world.Environment,
 ) *v1alpha2.ActiveStatus {
 	if services.IsSwitching() {
 		return active
@@ -72,7 +72,7 @@ func Track(
 
 // Writes returns the writes that replace the Pods. A Deployment first gets the replicas of its claim.
 func Writes(
-	active *v1alpha2.ActiveStatus, services traffic.State, unmodified world.Environment, replicas map[v1alpha2.Slot]int32,
+	active *v1alpha2.ActiveStatus, services traffic.Services, unmodified world.Environment, replicas map[v1alpha2.Slot]int32,
 ) (writes []effect.Action) {
 	for _, deployment := range unmodified {
 		hasItsSize := !deployment.Paused && deployment.Replicas == replicas[deployment.Slot]

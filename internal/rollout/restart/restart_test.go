@@ -7,9 +7,9 @@ import (
 	"testing"
 
 	"github.com/countersign/countersign/api/v1alpha2"
-	. "github.com/countersign/countersign/internal/rollout/internal/stagetest"
-	"github.com/countersign/countersign/internal/rollout/internal/stagetest/promotedtest"
 	"github.com/countersign/countersign/internal/rollout/restart"
+	. "github.com/countersign/countersign/internal/rollout/stagetest"
+	"github.com/countersign/countersign/internal/rollout/stagetest/promotedtest"
 	request "github.com/countersign/countersign/internal/workload/restart"
 )
 

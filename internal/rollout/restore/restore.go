@@ -18,7 +18,7 @@ import (
 	"github.com/countersign/countersign/internal/revision"
 	"github.com/countersign/countersign/internal/revision/digest"
 	"github.com/countersign/countersign/internal/rollout/effect"
-	"github.com/countersign/countersign/internal/rollout/internal/text"
+	"github.com/countersign/countersign/internal/rollout/text"
 	"github.com/countersign/countersign/internal/rollout/world"
 )
 
@@ -40,7 +40,7 @@ func Plan(in *world.World, out *effect.Output) (request *effect.SwitchRequest, u
 	}
 
 	isConfirmed := returnsAfterDeletion(in) || in.Restore.Confirmed == to.Digest
-	mayWrite := isConfirmed && in.SelfTest.Intact
+	mayWrite := isConfirmed && in.SelfTest.Passed
 	hasMisadopted := mayWrite && deleteMisadoptedReplicaSets(in, out)
 	if !mayWrite || !in.Namespace.Passed || hasMisadopted {
 		return nil, reportPending(in, out, to, isConfirmed, hasMisadopted)

@@ -9,7 +9,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha2"
 	"github.com/countersign/countersign/internal/rollout/effect"
-	. "github.com/countersign/countersign/internal/rollout/internal/stagetest"
+	. "github.com/countersign/countersign/internal/rollout/stagetest"
 	"github.com/countersign/countersign/internal/rollout/world"
 )
 
@@ -18,17 +18,17 @@ func TestABudgetKeepsThePodsOfOthers(t *testing.T) {
 		p.Release.Finalizers = []string{v1alpha2.Finalizer}
 		p.RevisionOfDeletedRelease.Digest = p.Status.Active.Digest
 	})
-	narrow := func(s *State) { s.narrowBudgets(s.candidate.Adoption.Status) }
+	narrow := func(s *Planner) { s.narrowBudgets(s.candidate.Adoption.Status) }
 	for name, c := range map[string]struct {
 		given func(*Case)
-		step  func(*State)
+		step  func(*Planner)
 		want  string
 	}{
 		"only adopted Pods have the hash": {
 			func(p *Case) { p.ExclusiveHashes = []string{"abc"} }, narrow, "shop-green pod-template-hash=abc",
 		},
 		"other Pods have it too": {AsIs, narrow, "shop-green"},
-		"the Release is deleted": {deleted, (*State).cleanUp, ""},
+		"the Release is deleted": {deleted, (*Planner).cleanUp, ""},
 	} {
 		p := Stable()
 		p.SharedBudgets = []world.Budget{{Name: "db", Idle: "shop-blue"}}

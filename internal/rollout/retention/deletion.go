@@ -39,13 +39,13 @@ import (
 //	the copies and ControllerRevision of blue  get the workloads that use them as their owners
 //	those of the previous revision             get shop-blue as their owner, so a Release that returns can roll back
 //	shop-green, shop-preview, the Jobs         are deleted
-func PlanDeletion(in *world.World, services traffic.State, revisions promoted.Revisions, cand candidate.State) State {
+func PlanDeletion(in *world.World, services traffic.Services, revisions promoted.Revisions, cand candidate.Candidate) Planner {
 	u := newState(in, services, revisions, cand)
 	u.cleanUp()
 	return u
 }
 
-func (u *State) cleanUp() {
+func (u *Planner) cleanUp() {
 	if !slices.Contains(u.in.Release.Finalizers, v1alpha2.Finalizer) {
 		return
 	}
@@ -105,7 +105,7 @@ func (u *State) cleanUp() {
 }
 
 // leaveBudgets lets the PodDisruptionBudgets count all Pods again, because later Pods can have the hash of the adopted ones.
-func (u *State) leaveBudgets() {
+func (u *Planner) leaveBudgets() {
 	for _, shared := range u.in.SharedBudgets {
 		if shared.Idle != "" {
 			u.out.Do(effect.NarrowBudget{Name: shared.Name})
@@ -115,7 +115,7 @@ func (u *State) leaveBudgets() {
 
 // awaitsWorkInProgress reports whether two colors still get traffic, a pre-promotion Job runs, an uninstallation can continue, or the
 // ReleaseIndex lacks the pending reviews. It also requests what ends that wait.
-func (u *State) awaitsWorkInProgress() bool {
+func (u *Planner) awaitsWorkInProgress() bool {
 	if u.promoted.Active != nil && u.traffic.IsOverlapping() { // the Services must not keep selecting both colors
 		u.SwitchRequest = &effect.SwitchRequest{
 			Reason:  v1alpha2.SwitchEndOverlap,
@@ -143,7 +143,7 @@ func (u *State) awaitsWorkInProgress() bool {
 
 // Flux deletes a Release before the other objects, and leaves the marked Services. Only the rest of its writes shows whether it
 // uninstalls the application. endOfUninstall returns until when these writes can follow, or zero if no Service depends on them.
-func (u *State) endOfUninstall() time.Time {
+func (u *Planner) endOfUninstall() time.Time {
 	for _, svc := range u.in.Services {
 		if svc.Marks.Tool == application.Flux && len(svc.Marks.Added) > 0 && !u.applicationHasEnded() {
 			return apply.PruningSettlesAt(u.in.Release.DeletionTimestamp.Time)
@@ -154,13 +154,13 @@ func (u *State) endOfUninstall() time.Time {
 
 // isLeftByItsTool reports whether a Service exists only because of the operator's marks, and may be deleted now. A user can list another
 // team's Service without an approval, and forge its marks. So only a Service that approvers have seen ends with the application.
-func (u *State) isLeftByItsTool(svc *world.Service) bool {
+func (u *Planner) isLeftByItsTool(svc *world.Service) bool {
 	endsWithApplication := u.applicationHasEnded() && u.wasShownToApprovers(svc)
 	return u.in.LeaveRequester() == "" && (svc.Presence == pruning.Gone || endsWithApplication)
 }
 
 // wasShownToApprovers reports whether a promotion has listed or removed a Service, even if it was rolled back.
-func (u *State) wasShownToApprovers(svc *world.Service) bool {
+func (u *Planner) wasShownToApprovers(svc *world.Service) bool {
 	status := &u.in.Release.Status
 	revisions := status.PromotedRevisions()
 	if status.RolledBack != nil {
@@ -174,7 +174,7 @@ func (u *State) wasShownToApprovers(svc *world.Service) bool {
 
 // applicationHasEnded reports whether an uninstall has deleted everything that it could: the sources, and all routed Services but those
 // that the marks have kept. Tenants can forge marks, but only an owner of the Release can delete a protected Service.
-func (u *State) applicationHasEnded() bool {
+func (u *Planner) applicationHasEnded() bool {
 	if slices.ContainsFunc(u.in.Sources, func(source world.Source) bool { return !source.Gone }) {
 		return false
 	}
@@ -195,7 +195,7 @@ func (u *State) applicationHasEnded() bool {
 
 // awaitsVerification reports whether this decision deletes a Deployment whose Pods needed an approval to start. The next decision makes
 // sure that they terminate.
-func (u *State) awaitsVerification(staying []*world.Instance) bool {
+func (u *Planner) awaitsVerification(staying []*world.Instance) bool {
 	return world.Find(u.in.Instances, func(instance *world.Instance) bool {
 		state := v1alpha2.StateOfContent(u.in.Release.Status.PodContent, instance.Slot.Workload, instance.RevisionHash)
 		neededApproval := state == v1alpha2.ContentApproved || state == v1alpha2.ContentRevoked
@@ -204,7 +204,7 @@ func (u *State) awaitsVerification(staying []*world.Instance) bool {
 }
 
 // hasNoServices reports whether the application never had a Service that could keep it running.
-func (u *State) hasNoServices() bool {
+func (u *Planner) hasNoServices() bool {
 	if active := u.promoted.Active; active != nil {
 		return len(active.Services) == 0 && len(active.PortHashes) == 0
 	}
@@ -213,7 +213,7 @@ func (u *State) hasNoServices() bool {
 
 // deleteHooksIfUninstalled deletes the stored hooks of an application whose Deployments and CronJobs are all gone. They can have
 // copies of its Secrets. In other cases, a new Release may still come for them.
-func (u *State) deleteHooksIfUninstalled() {
+func (u *Planner) deleteHooksIfUninstalled() {
 	sources := u.in.Sources
 	if len(sources) == 0 || slices.ContainsFunc(sources, func(source world.Source) bool { return !source.Gone }) {
 		return
@@ -231,7 +231,7 @@ func (u *State) deleteHooksIfUninstalled() {
 
 // leaveProtectedService lets its tool prune a Service again, because the operator can no longer do that. It also labels a Service that
 // people may delete. Each switch removes that label for a moment, and without a Release nothing would add it again.
-func (u *State) leaveProtectedService(svc *world.Service) {
+func (u *Planner) leaveProtectedService(svc *world.Service) {
 	var removed []string
 	switch pending := u.in.Release.Status.Switch; {
 	case u.promoted.Active != nil:
@@ -249,7 +249,7 @@ func (u *State) leaveProtectedService(svc *world.Service) {
 // staysProtected reports whether the application stays protected without its Release. It does from the first promotion
 // until it has no routed Service any more, or a person ends the protection. A Release that was just recreated has no
 // active revision yet, and must not end the protection of what the earlier Release has left.
-func (u *State) staysProtected() bool {
+func (u *Planner) staysProtected() bool {
 	if u.in.LeaveRequester() != "" {
 		return false
 	}
@@ -261,18 +261,18 @@ func (u *State) staysProtected() bool {
 }
 
 // isRouted reports whether a Service of the Release selects its Pods, and outlives it.
-func (u *State) isRouted(svc world.Service) bool {
+func (u *Planner) isRouted(svc world.Service) bool {
 	return svc.Owner == u.in.Release.Name && svc.IsRouted() && !u.isLeftByItsTool(&svc)
 }
 
 // belongsToApplication reports whether a Service is routed, or people have approved it with the revision that keeps running.
-func (u *State) belongsToApplication(svc *world.Service) bool {
+func (u *Planner) belongsToApplication(svc *world.Service) bool {
 	return u.isRouted(*svc) || u.in.WasPromoted(u.promoted.Active, svc)
 }
 
 // The ReleaseIndex keeps the active revision of a deleted Release, and copies it from the status. awaitsReleaseIndex reports whether
 // a Service of that revision needs the Release to stay, because the ReleaseIndex does not have the revision yet.
-func (u *State) awaitsReleaseIndex(svc *world.Service) bool {
+func (u *Planner) awaitsReleaseIndex(svc *world.Service) bool {
 	active := u.promoted.Active
 	if !u.isRouted(*svc) || !active.Routes(svc.Name) {
 		return false
@@ -281,19 +281,19 @@ func (u *State) awaitsReleaseIndex(svc *world.Service) bool {
 }
 
 // awaitsCopyOfReviews reports whether the ReleaseIndex still lacks a pending review of the Release.
-func (u *State) awaitsCopyOfReviews() bool {
+func (u *Planner) awaitsCopyOfReviews() bool {
 	copied := approval.ReviewIDs(&v1alpha2.ReleaseStatus{BreakGlassReviews: u.in.ReviewsOfDeletedRelease})
 	isMissing := func(review v1alpha2.PendingReview) bool { return !slices.Contains(copied, review.ID) }
 	return u.in.Namespace.Passed && slices.ContainsFunc(u.traffic.PendingReviews, isMissing)
 }
 
 // rollbackTarget returns the revision to which the Release can roll back if it returns. Without one, the result is empty.
-func (u *State) rollbackTarget() v1alpha2.RevisionStatus {
+func (u *Planner) rollbackTarget() v1alpha2.RevisionStatus {
 	return ptr.Deref(u.promoted.Redeployable(), v1alpha2.RevisionStatus{})
 }
 
 // resumeIfStopped scales up a failed Deployment that was stopped for a rollback, because nothing may scale it without its Release.
-func (u *State) resumeIfStopped(instance *world.Instance) {
+func (u *Planner) resumeIfStopped(instance *world.Instance) {
 	active := u.promoted.Active
 	if active == nil || instance.Slot.Color != active.Color {
 		return
@@ -305,7 +305,7 @@ func (u *State) resumeIfStopped(instance *world.Instance) {
 
 // leaveInstances gives each Deployment and CronJob to the objects that need it, or else deletes it. It returns the instances that
 // keep running, and those that a Service keeps protected.
-func (u *State) leaveInstances(protected bool) (staying []*world.Instance, protectedDeployments []effect.Ref) {
+func (u *Planner) leaveInstances(protected bool) (staying []*world.Instance, protectedDeployments []effect.Ref) {
 	for i := range u.in.Instances {
 		instance := &u.in.Instances[i]
 		owners := u.ownersAfterDeletion(instance)
@@ -329,7 +329,7 @@ func (u *State) leaveInstances(protected bool) (staying []*world.Instance, prote
 	return staying, protectedDeployments
 }
 
-func (u *State) reportKeptInstance(instance *world.Instance, owner effect.Ref, protected bool) {
+func (u *Planner) reportKeptInstance(instance *world.Instance, owner effect.Ref, protected bool) {
 	how := "without protection"
 	if protected {
 		how = "and stays protected"
@@ -340,7 +340,7 @@ func (u *State) reportKeptInstance(instance *world.Instance, owner effect.Ref, p
 
 // isPromoted reports whether an instance has the active revision of this Release, of its backup, or of an earlier Release
 // with the same name.
-func (u *State) isPromoted(instance *world.Instance) bool {
+func (u *Planner) isPromoted(instance *world.Instance) bool {
 	color := u.in.RevisionOfDeletedRelease.Color
 	if u.promoted.Active != nil {
 		color = u.promoted.Active.Color
@@ -357,7 +357,7 @@ func (u *State) isPromoted(instance *world.Instance) bool {
 
 // ownersAfterDeletion returns the objects that keep an instance running. A promoted instance stays as long as any Service of the
 // application, or as long as its source if there are no Services. Any other instance stays only if a switch has given it traffic.
-func (u *State) ownersAfterDeletion(instance *world.Instance) (owners []effect.Ref) {
+func (u *Planner) ownersAfterDeletion(instance *world.Instance) (owners []effect.Ref) {
 	isPromoted := u.isPromoted(instance)
 	active := u.promoted.Active
 	for _, svc := range slices.Concat(u.in.Services, u.in.OrphanedServices) {
@@ -383,7 +383,7 @@ func (u *State) ownersAfterDeletion(instance *world.Instance) (owners []effect.R
 }
 
 // usersOf returns the instances that become the owners of a copy. If only older Pods or Jobs use it, all staying instances do.
-func (u *State) usersOf(config v1alpha2.ConfigRef, staying []*world.Instance) []effect.Ref {
+func (u *Planner) usersOf(config v1alpha2.ConfigRef, staying []*world.Instance) []effect.Ref {
 	var users, all []effect.Ref
 	for _, instance := range staying {
 		all = append(all, effect.InstanceRef(instance))
@@ -399,7 +399,7 @@ func (u *State) usersOf(config v1alpha2.ConfigRef, staying []*world.Instance) []
 
 // leaveCopies gives each copy to the staying instances that use it. The active revision can have more copies, for
 // example for its checks. Those and the copies of the previous revision go to the protected Deployments. It deletes the others.
-func (u *State) leaveCopies(staying []*world.Instance, protectedDeployments []effect.Ref, protected bool) {
+func (u *Planner) leaveCopies(staying []*world.Instance, protectedDeployments []effect.Ref, protected bool) {
 	active := u.promoted.Active
 	for _, have := range u.in.Copies {
 		owners := u.usersOf(have.ConfigRef, staying)
@@ -422,7 +422,7 @@ func (u *State) leaveCopies(staying []*world.Instance, protectedDeployments []ef
 // leaveRevisions gives the ControllerRevisions of the running and the previous revision, and those that a review needs, to the
 // Deployments that stay. A new Release with the same name finds them there. It deletes the others.
 // A Release without an active revision has only those that an earlier Release has left, so all stay.
-func (u *State) leaveRevisions(owners []effect.Ref) {
+func (u *Planner) leaveRevisions(owners []effect.Ref) {
 	active := u.promoted.Active
 	sw := u.traffic.SwitchInFlight()
 	for _, object := range u.in.Revisions {

@@ -17,7 +17,7 @@ import (
 
 // warnOfPrunedObjects lists what the promoted revisions need, and warns of the objects that are gone. The operator does not recreate
 // them, because an administrator may have deleted a ServiceAccount to revoke its permissions.
-func (u *State) warnOfPrunedObjects(status *v1alpha2.ReleaseStatus) {
+func (u *Planner) warnOfPrunedObjects(status *v1alpha2.ReleaseStatus) {
 	u.requiredObjects = u.in.RequiredObjects(status)
 	if len(u.in.PrunedObjects) > 0 {
 		u.out.WakeBy(u.in.Now.Add(world.PollInterval)) // no watch reports these objects
@@ -39,7 +39,7 @@ const maxKeptObjects = 64
 //	Helm upgrades to v2     stays, so v1 can still replace a Pod
 //	v2 is promoted          stays for a rollback
 //	the observation ends    loses the marks. Helm has forgotten it, so a warning names it until a user deletes it
-func (u *State) keepDependencies(status *v1alpha2.ReleaseStatus) {
+func (u *Planner) keepDependencies(status *v1alpha2.ReleaseStatus) {
 	u.keptObjects = nil
 	for _, object := range u.in.Dependencies {
 		isNeeded := u.in.NeedsObject(status, object.ObjectName)
@@ -74,7 +74,7 @@ func (u *State) keepDependencies(status *v1alpha2.ReleaseStatus) {
 
 // leaveDependencies is for a deleted Release, which could no longer remove its marks later. Helm deletes custom resources last, so an
 // object that outlasts an uninstallation is one that an earlier upgrade has dropped.
-func (u *State) leaveDependencies() {
+func (u *Planner) leaveDependencies() {
 	for _, object := range u.in.Dependencies {
 		if annotations := object.Marks.Removal(); annotations != nil {
 			u.out.Do(effect.MarkDependency{Ref: refOf(object), Annotations: annotations})
@@ -87,7 +87,7 @@ func (u *State) leaveDependencies() {
 }
 
 // describeLeftBehind leaves the decision to the reader, because tenants can forge Helm's storage.
-func (u *State) describeLeftBehind(object world.Dependency) string {
+func (u *Planner) describeLeftBehind(object world.Dependency) string {
 	problem := fmt.Sprintf("%s seems to be no longer in Helm release %s, so Helm will not delete it", object, object.Marks.Application)
 	const keep = "annotate it with helm.sh/resource-policy=keep"
 	if object.UsedBy != "" {
@@ -109,7 +109,7 @@ func refOf(object world.Dependency) effect.Ref {
 }
 
 // warnOfDroppedServices is the only sign of such an upgrade, because Helm sends no request for a Service with the marks.
-func (u *State) warnOfDroppedServices() {
+func (u *Planner) warnOfDroppedServices() {
 	for _, svc := range u.in.Services {
 		if svc.IsDroppedByChart {
 			u.out.Warn("Service %s is no longer in Helm release %s, but keeps serving because spec.services lists it",

@@ -13,7 +13,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha2"
 	"github.com/countersign/countersign/internal/rollout/effect"
-	. "github.com/countersign/countersign/internal/rollout/internal/stagetest"
+	. "github.com/countersign/countersign/internal/rollout/stagetest"
 	"github.com/countersign/countersign/internal/rollout/world"
 	"github.com/countersign/countersign/internal/workload/application"
 	"github.com/countersign/countersign/internal/workload/pruning"
@@ -33,7 +33,7 @@ func withClaim(presence pruning.Presence) func(*Case) {
 func claimIsUnmarked(p *Case) { p.Dependencies[0].Marks.Added = nil }
 
 // outcomeForClaim lists the writes and the messages of a step, and whether the status keeps the claim.
-func outcomeForClaim(given func(*Case), step func(*Case, *State)) (outcome, message string) {
+func outcomeForClaim(given func(*Case), step func(*Case, *Planner)) (outcome, message string) {
 	p := Stable()
 	given(p)
 	s := tables(p.Commit())
@@ -65,7 +65,7 @@ func outcomeForClaim(given func(*Case), step func(*Case, *State)) (outcome, mess
 	return strings.Join(parts, " "), message
 }
 
-func keepDependencies(p *Case, s *State) { s.keepDependencies(&p.Release.Status) }
+func keepDependencies(p *Case, s *Planner) { s.keepDependencies(&p.Release.Status) }
 
 func TestKeepingAClaim(t *testing.T) {
 	mounted := All(ActiveStored, func(p *Case) {
@@ -108,7 +108,7 @@ func TestLeavingAClaim(t *testing.T) {
 		"it outlasts the uninstallation": {All(withClaim(pruning.Uninstalled), uninstalled), "unmark event"},
 		"Helm stores its data elsewhere": {withClaim(pruning.Uninstalled), "unmark"},
 	} {
-		if got, _ := outcomeForClaim(All(c.given, ReleaseDeleted), func(_ *Case, s *State) { s.leaveDependencies() }); got != c.want {
+		if got, _ := outcomeForClaim(All(c.given, ReleaseDeleted), func(_ *Case, s *Planner) { s.leaveDependencies() }); got != c.want {
 			t.Errorf("%s: got %q, want %q", name, got, c.want)
 		}
 	}

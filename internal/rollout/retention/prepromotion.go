@@ -13,7 +13,7 @@ import (
 
 // deletePrePromotionJobIfUnused deletes a pre-promotion Job if nothing needs it. It never deletes a Job that has a Pod and has not
 // finished. A finished Job stays for its logs while the status lists it, unless a sidecar keeps its Pod alive.
-func (u *State) deletePrePromotionJobIfUnused(job *world.Job) {
+func (u *Planner) deletePrePromotionJobIfUnused(job *world.Job) {
 	jobs := u.candidate.PrePromotionJobs
 	i := slices.IndexFunc(jobs, func(entry v1alpha2.PrePromotionJobStatus) bool {
 		return job.IsRunOf(world.TaskOf(&entry), entry.Job)

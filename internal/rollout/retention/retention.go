@@ -31,8 +31,8 @@ import (
 	"github.com/countersign/countersign/internal/workload/budget"
 )
 
-// State has the writes that neither move traffic nor change the template of a Deployment.
-type State struct {
+// Planner collects the writes that neither move traffic nor change the template of a Deployment.
+type Planner struct {
 	// in is the input of the decision, and out collects what this stage decides.
 	in  *world.World
 	out effect.Output
@@ -50,19 +50,19 @@ type State struct {
 	unmanagedWorkloads []v1alpha2.UnmanagedWorkloadStatus
 	// injectedConfig is the next status.injectedConfig.
 	injectedConfig []v1alpha2.ConfigRef
-	// setbacks is the next status.setbacks.
-	setbacks []v1alpha2.Setback
+	// attempts is the next status.setbacks.
+	attempts []v1alpha2.FailedAttempt
 	// SwitchRequest is the switch that a deletion waits for, or nil.
 	SwitchRequest *effect.SwitchRequest
 
 	// These are the results of the earlier stages.
-	traffic   traffic.State
+	traffic   traffic.Services
 	promoted  promoted.Revisions
-	candidate candidate.State
+	candidate candidate.Candidate
 }
 
-func newState(in *world.World, services traffic.State, revisions promoted.Revisions, cand candidate.State) State {
-	return State{
+func newState(in *world.World, services traffic.Services, revisions promoted.Revisions, cand candidate.Candidate) Planner {
+	return Planner{
 		in:                 in,
 		out:                effect.NewOutput(in),
 		outdatedSecrets:    in.Release.Status.OutdatedSecrets,
@@ -70,7 +70,7 @@ func newState(in *world.World, services traffic.State, revisions promoted.Revisi
 		keptObjects:        in.Release.Status.KeptObjects,
 		unmanagedWorkloads: in.Release.Status.UnmanagedWorkloads,
 		injectedConfig:     in.Release.Status.InjectedConfig,
-		setbacks:           in.Release.Status.Setbacks,
+		attempts:           in.Release.Status.FailedAttempts,
 		traffic:            services,
 		promoted:           revisions,
 		candidate:          cand,
@@ -78,23 +78,23 @@ func newState(in *world.World, services traffic.State, revisions promoted.Revisi
 }
 
 // Output returns the writes, events and faults that this stage has decided so far.
-func (u *State) Output() effect.Output { return u.out }
+func (u *Planner) Output() effect.Output { return u.out }
 
 // FillStatus sets the fields of the status that this stage owns.
-func (u *State) FillStatus(status *v1alpha2.ReleaseStatus) {
+func (u *Planner) FillStatus(status *v1alpha2.ReleaseStatus) {
 	status.OutdatedSecrets = u.outdatedSecrets
 	status.RequiredObjects = u.requiredObjects
 	status.KeptObjects = u.keptObjects
 	status.UnmanagedWorkloads = u.unmanagedWorkloads
 	status.InjectedConfig = u.injectedConfig
-	status.Setbacks = u.setbacks
+	status.FailedAttempts = u.attempts
 }
 
 // Plan restores what the revisions in the new status need, and deletes what none of them needs.
 func Plan(
 	in *world.World, status v1alpha2.ReleaseStatus,
-	services traffic.State, revisions promoted.Revisions, inPlace inplace.State, cand candidate.State, votes gate.State,
-) State {
+	services traffic.Services, revisions promoted.Revisions, inPlace inplace.Workloads, cand candidate.Candidate, votes gate.Gate,
+) Planner {
 	u := newState(in, services, revisions, cand)
 
 	if u.in.DeniedWrite != "" {
@@ -121,7 +121,7 @@ func Plan(
 	u.deleteUnusedCopies(&status)
 	u.deleteJobs()
 	u.deleteRevisions(status.Digests()...)
-	u.freeSlotsIfScarce(&status, votes.BreakGlass)
+	u.freeKeysIfScarce(&status, votes.BreakGlass)
 
 	u.addInPlaceUpdates(inPlace.Output())
 	for _, autoscaler := range u.in.Autoscalers {
@@ -130,13 +130,13 @@ func Plan(
 	u.listUnmanagedWorkloads()
 	u.warnOfWhatRollbackLeaves()
 	u.injectedConfig = u.in.Application.InjectedConfig
-	u.listSetbacks()
+	u.listAttempts()
 	u.keepDependencies(&status) // last, because its warnings must not displace others from the status
 	return u
 }
 
 // narrowBudgets makes the PodDisruptionBudgets of the application count only the Pods that serve.
-func (u *State) narrowBudgets(adoption *v1alpha2.AdoptedStatus) {
+func (u *Planner) narrowBudgets(adoption *v1alpha2.AdoptedStatus) {
 	var idle []v1alpha2.Color
 	var idleReplicaSets []string
 	switch {
@@ -166,7 +166,7 @@ func (u *State) narrowBudgets(adoption *v1alpha2.AdoptedStatus) {
 }
 
 // warnOfAutoscaler names an autoscaler that a team wrote for one Deployment, and that does not work with two colors.
-func (u *State) warnOfAutoscaler(hpa world.Autoscaler) {
+func (u *Planner) warnOfAutoscaler(hpa world.Autoscaler) {
 	const measuresBothColors = "HorizontalPodAutoscaler %s measures the Pods of both colors, so it can choose a wrong size while both run"
 	release := &u.in.Release
 	declared := u.in.Spec.Workload(hpa.Workload).Declared
@@ -194,7 +194,7 @@ func (u *State) warnOfAutoscaler(hpa world.Autoscaler) {
 
 // deleteOutdatedPods deletes Pods of the active and the previous revision that run something else. They were modified or
 // created while an admission policy was missing. It also deletes the Pods for which the candidate would wait in vain.
-func (u *State) deleteOutdatedPods(unmodified world.Environment) {
+func (u *Planner) deleteOutdatedPods(unmodified world.Environment) {
 	if u.promoted.HasUnmodifiedStandby(u.in) {
 		unmodified = append(unmodified, u.in.EnvironmentOf(&u.promoted.Previous.RevisionStatus)...)
 	}
@@ -224,7 +224,7 @@ func (u *State) deleteOutdatedPods(unmodified world.Environment) {
 
 // unrouteDrainingPods handles the two cases in which the revision in a selector does not exclude a terminating Pod: it has the same
 // revision label, or the Services overlap. So no switch waits for a grace period, or for a lost node.
-func (u *State) unrouteDrainingPods() {
+func (u *Planner) unrouteDrainingPods() {
 	for _, deployment := range u.in.InColors(v1alpha2.Blue, v1alpha2.Green) {
 		for _, pod := range deployment.OutdatedPods() {
 			mayBeSelected := pod.ContentHash == deployment.RevisionHash || (pod.IsRoutable && u.in.NextSwitchMayOverlap())
@@ -244,7 +244,7 @@ func (u *State) unrouteDrainingPods() {
 
 // deleteOutdatedPod deletes one Pod. A ready Pod may be the only one that serves, so the operator deletes it only if the
 // Deployment has all its ready Pods.
-func (u *State) deleteOutdatedPod(deployment *world.Instance) {
+func (u *Planner) deleteOutdatedPod(deployment *world.Instance) {
 	if deployment.Paused || !deployment.HasRolledOut() {
 		return // the Deployment itself is about to replace Pods
 	}
@@ -260,7 +260,7 @@ func (u *State) deleteOutdatedPod(deployment *world.Instance) {
 }
 
 // runningRevisions returns the active and the previous revision, as far as they exist.
-func (u *State) runningRevisions() (revisions []v1alpha2.RevisionStatus) {
+func (u *Planner) runningRevisions() (revisions []v1alpha2.RevisionStatus) {
 	if active := u.promoted.Active; active != nil {
 		revisions = append(revisions, active.RevisionStatus)
 	}
@@ -272,7 +272,7 @@ func (u *State) runningRevisions() (revisions []v1alpha2.RevisionStatus) {
 
 // restoreCopies restores changed or deleted copies of a revision. It reports a copy that it cannot restore, because the
 // original has changed.
-func (u *State) restoreCopies(content v1alpha2.RevisionStatus) {
+func (u *Planner) restoreCopies(content v1alpha2.RevisionStatus) {
 	for _, want := range content.Config {
 		switch have := u.in.CopyOf(want); {
 		case u.in.CopyIsUsable(want) || (have != nil && have.Unread):
@@ -302,7 +302,7 @@ func (u *State) restoreCopies(content v1alpha2.RevisionStatus) {
 
 // deleteUnusedCopies deletes copies that no revision in the status and no Deployment uses. It marks them as
 // unused first, so that a slow process cannot delete a copy that is needed again.
-func (u *State) deleteUnusedCopies(status *v1alpha2.ReleaseStatus) {
+func (u *Planner) deleteUnusedCopies(status *v1alpha2.ReleaseStatus) {
 	if u.candidate.UnfinishedJob("") != nil { // it may use the copies of a candidate that is gone
 		return
 	}
@@ -325,7 +325,7 @@ func (u *State) deleteUnusedCopies(status *v1alpha2.ReleaseStatus) {
 
 // deleteJobs deletes obsolete Jobs: those of old revisions, earlier runs, and running Jobs of
 // a halted candidate.
-func (u *State) deleteJobs() {
+func (u *Planner) deleteJobs() {
 	for _, job := range u.in.Jobs {
 		switch {
 		case job.Foreign || job.Terminating:
@@ -338,7 +338,7 @@ func (u *State) deleteJobs() {
 }
 
 // keepsJob reports whether the Release still needs the Job of a check, for its result or for its logs.
-func (u *State) keepsJob(job world.Job) bool {
+func (u *Planner) keepsJob(job world.Job) bool {
 	if u.in.IsDeleting() {
 		return false
 	}
@@ -374,13 +374,13 @@ func (u *State) keepsJob(job world.Job) bool {
 
 // deleteRevisions deletes the ControllerRevisions that are invalid, or that store none of the digests to keep. Those of a backup
 // stay until the Release has an active revision, because a restore may need one.
-func (u *State) deleteRevisions(keep ...string) {
+func (u *Planner) deleteRevisions(keep ...string) {
 	hasInstanceFromBackup := world.Find(u.in.Instances, u.in.IsFromBackup) != nil
 	for _, object := range u.in.Revisions {
 		isKept := slices.ContainsFunc(keep, func(digest string) bool {
 			return object.Name == revision.ObjectName(u.in.Release.Name, digest)
 		})
-		restoreMayNeedIt := (object.Restored || hasInstanceFromBackup) && u.promoted.Active == nil
+		restoreMayNeedIt := (object.IsFromBackup || hasInstanceFromBackup) && u.promoted.Active == nil
 		isNeeded := isKept || restoreMayNeedIt
 		if object.Invalid || !isNeeded {
 			u.out.Delete(effect.ControllerRevision, object.Name, object.UID,
@@ -391,7 +391,7 @@ func (u *State) deleteRevisions(keep ...string) {
 
 // addInPlaceUpdates adds what package inplace has decided. Those writes wait until a switch has
 // patched its Services, so that no switch waits for them.
-func (u *State) addInPlaceUpdates(updates effect.Output) {
+func (u *Planner) addInPlaceUpdates(updates effect.Output) {
 	if u.traffic.PatchingSwitch() == nil {
 		u.out.Actions = append(u.out.Actions, updates.Actions...)
 	}

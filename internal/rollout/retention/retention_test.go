@@ -13,15 +13,15 @@ import (
 	"github.com/countersign/countersign/internal/rollout/candidate"
 	"github.com/countersign/countersign/internal/rollout/effect"
 	"github.com/countersign/countersign/internal/rollout/inplace"
-	. "github.com/countersign/countersign/internal/rollout/internal/stagetest"
 	"github.com/countersign/countersign/internal/rollout/promoted"
+	. "github.com/countersign/countersign/internal/rollout/stagetest"
 	"github.com/countersign/countersign/internal/rollout/traffic"
 	"github.com/countersign/countersign/internal/rollout/world"
 	"github.com/countersign/countersign/internal/workload/hook"
 )
 
 func TestDeletingJobs(t *testing.T) {
-	step := func(p *Case, s *State) { s.deleteJobs() }
+	step := func(p *Case, s *Planner) { s.deleteJobs() }
 	tables.Step(t, WithJob, step, []Row{
 		{"the current run", AsIs, NoEffect},
 		{"before the first promotion", NoActive, NoEffect},
@@ -53,7 +53,7 @@ func leaves(p *Case) {
 }
 
 func TestDeletedReleaseLeavesItsApplicationProtected(t *testing.T) {
-	step := func(p *Case, s *State) { s.cleanUp() }
+	step := func(p *Case, s *Planner) { s.cleanUp() }
 	const kept = "OrphanDeployment(blue Protected), RemoveFinalizer, event ApplicationKept"
 	listed := func(p *Case) { p.RevisionOfDeletedRelease = v1alpha2.LeftRevision{Digest: "d1", Color: Blue} }
 	unlisted := func(p *Case) { p.RevisionOfDeletedRelease = v1alpha2.LeftRevision{} }
@@ -73,7 +73,7 @@ func TestDeletedReleaseLeavesItsApplicationProtected(t *testing.T) {
 }
 
 func TestReclaimingAnApplication(t *testing.T) {
-	step := func(p *Case, s *State) { s.out.Actions = Reclaim(p.World) }
+	step := func(p *Case, s *Planner) { s.out.Actions = Reclaim(p.World) }
 	greenIsOwned := All(WithPrevious, func(p *Case) { p.Green.OwnedByServices = true })
 	tables.Step(t, All(WithCopy, func(p *Case) { p.Restore, p.Blue.OwnedByServices = &world.Restore{Color: Blue}, true }), step, []Row{
 		{"the Deployments come last", greenIsOwned,
@@ -85,7 +85,7 @@ func TestReclaimingAnApplication(t *testing.T) {
 }
 
 func TestCleaningUpAReleaseThatLeavesForGood(t *testing.T) {
-	step := func(p *Case, s *State) { s.cleanUp() }
+	step := func(p *Case, s *Planner) { s.cleanUp() }
 	tables.Step(t, All(ReleaseDeleted, leaves), step, []Row{
 		{"the active color keeps its copies", blueUsesCopy,
 			"OrphanService(shop), OrphanDeployment(blue), OrphanConfigMap(blue), RemoveFinalizer, event ApplicationKept"},
@@ -120,7 +120,7 @@ func TestCleaningUpAReleaseThatLeavesForGood(t *testing.T) {
 }
 
 func TestDeletingAPodThatRunsSomethingElse(t *testing.T) {
-	step := func(_ *Case, s *State) { s.deleteOutdatedPods(s.promoted.Unmodified(s.in, inplace.FromStatus(s.in))) }
+	step := func(_ *Case, s *Planner) { s.deleteOutdatedPods(s.promoted.Unmodified(s.in, inplace.FromStatus(s.in))) }
 	tables.Step(t, All(WithPrevious, OtherPodInGreen), step, []Row{
 		{"all Pods are ready", AsIs, "DeletePod, event PodDeleted"},
 		{"another Pod is not ready", func(p *Case) { p.Green.Ready = 2 }, NoEffect},
@@ -135,7 +135,7 @@ func TestDeletingAPodThatRunsSomethingElse(t *testing.T) {
 }
 
 func TestCollectingCopies(t *testing.T) {
-	step := func(p *Case, s *State) { s.deleteUnusedCopies(&p.Status) }
+	step := func(p *Case, s *Planner) { s.deleteUnusedCopies(&p.Status) }
 	tables.Step(t, WithCopy, step, []Row{
 		{"unused", NoActive, "MarkConfig(Unused)"},
 		{"already marked", func(p *Case) { p.Copies[0].Unused = true }, "DeleteConfigMap"},
@@ -149,9 +149,9 @@ func TestCollectingCopies(t *testing.T) {
 }
 
 func TestDeletingStoredRevisions(t *testing.T) {
-	step := func(p *Case, s *State) { s.deleteRevisions(p.Status.Digests()...) }
+	step := func(p *Case, s *Planner) { s.deleteRevisions(p.Status.Digests()...) }
 	older := func(p *Case) { p.Status.Active.Retired = nil }
-	ofBackup := func(p *Case) { p.Revisions[0].Restored = true }
+	ofBackup := func(p *Case) { p.Revisions[0].IsFromBackup = true }
 	tables.Step(t, ReplacedStored, step, []Row{
 		{"the replaced revision", AsIs, NoEffect},
 		{"an older revision", older, "DeleteControllerRevision"},
@@ -163,7 +163,7 @@ func TestDeletingStoredRevisions(t *testing.T) {
 }
 
 // tables builds the stage. It shares its fields with the Case, so that a step can name them.
-var tables = Tables[*State](func(p *Case) *State {
+var tables = Tables[*Planner](func(p *Case) *Planner {
 	flow := traffic.FromStatus(p.World)
 	if flow.CompletedSwitch = p.Landed; p.Move != nil {
 		flow = traffic.RequestSwitch(flow, p.Move)
@@ -177,7 +177,7 @@ var tables = Tables[*State](func(p *Case) *State {
 })
 
 func TestServicesThatKeepAColorRunning(t *testing.T) {
-	ask := func(_ *Case, s *State) any { return len(s.ownersAfterDeletion(s.in.Instance(SlotIn(Blue)))) }
+	ask := func(_ *Case, s *Planner) any { return len(s.ownersAfterDeletion(s.in.Instance(SlotIn(Blue)))) }
 	tables.Answer(t, AsIs, ask, []Row{
 		{"it selects the color", AsIs, "1"},
 		{"it belongs to the revision, and selects nothing", func(p *Case) { p.Services[0] = world.Service{Name: "shop", Exists: true} }, "1"},
@@ -195,7 +195,7 @@ func TestAnIncompleteListOfUnmanagedWorkloadsGetsAWarning(t *testing.T) {
 		"too many to read":        {world.Application{ReadTime: time.Unix(1, 0), UnreadKinds: []string{"Ingress"}}, true},
 	} {
 		in := &world.World{Inputs: world.Inputs{Application: tc.application}}
-		u := State{in: in, out: effect.NewOutput(in)}
+		u := Planner{in: in, out: effect.NewOutput(in)}
 		u.listUnmanagedWorkloads()
 		if hasWarning := u.out.FirstWait(effect.Warning) != nil; hasWarning != tc.wantWarning {
 			t.Errorf("%s: the warning is %v", name, u.out.FirstWait(effect.Warning))
@@ -206,7 +206,7 @@ func TestAnIncompleteListOfUnmanagedWorkloadsGetsAWarning(t *testing.T) {
 func TestALateListCountsForItsPromotion(t *testing.T) {
 	application := world.Application{ReadTime: time.Unix(1, 0), IsLate: true, Workloads: []world.UnmanagedWorkload{{Kind: "Role", Hash: "a"}}}
 	in := &world.World{Inputs: world.Inputs{Application: application}}
-	u := State{in: in, out: effect.NewOutput(in)}
+	u := Planner{in: in, out: effect.NewOutput(in)}
 	u.listUnmanagedWorkloads()
 	if len(u.unmanagedWorkloads) != 1 || u.unmanagedWorkloads[0].PromotedHash != "a" {
 		t.Errorf("the status has %+v", u.unmanagedWorkloads)
@@ -226,7 +226,7 @@ func TestARemovedServiceStaysDeletableWithoutItsRelease(t *testing.T) {
 	} {
 		in := &world.World{}
 		in.Release.Status.Switch = tc.pending
-		u := State{in: in, out: effect.NewOutput(in)}
+		u := Planner{in: in, out: effect.NewOutput(in)}
 		u.promoted.Active = tc.active
 		u.leaveProtectedService(&world.Service{Name: "api"})
 		if got := u.out.Actions; (len(got) == 1) != tc.wantLabel {
@@ -241,7 +241,7 @@ func TestAnUninstallDeletesTheHookOfARemovedStep(t *testing.T) {
 		p.Application.Name = "shop"
 		p.Hooks.InNamespace = []hook.Stored{{Job: "shop-migrate", IsNamed: true}}
 	}
-	tables.Step(t, All(Referencing, ReleaseDeleted, uninstalled), func(_ *Case, u *State) { u.deleteHooksIfUninstalled() }, []Row{
+	tables.Step(t, All(Referencing, ReleaseDeleted, uninstalled), func(_ *Case, u *Planner) { u.deleteHooksIfUninstalled() }, []Row{
 		{"no Release names it", AsIs, "DeleteSecret"},
 		{"another Release names it", func(p *Case) { p.Hooks.OfOtherReleases = []*v1alpha2.HookRef{{Name: "shop-migrate"}} }, NoEffect},
 		{"it belongs to another chart", func(p *Case) { p.Application.Name = "store" }, NoEffect},
@@ -255,7 +255,7 @@ func TestCandidateDoesNotWaitForALostNode(t *testing.T) {
 			pod.Terminating, pod.DeletionTime, pod.GracePeriod = true, Ago(secondsAgo).Time, grace*time.Second
 		}
 	}
-	tables.Step(t, All(WithCandidate, OtherPodInGreen), func(_ *Case, s *State) { s.deleteOutdatedPods(s.promoted.Unmodified(s.in, inplace.FromStatus(s.in))) }, []Row{
+	tables.Step(t, All(WithCandidate, OtherPodInGreen), func(_ *Case, s *Planner) { s.deleteOutdatedPods(s.promoted.Unmodified(s.in, inplace.FromStatus(s.in))) }, []Row{
 		{"the Pod still runs", AsIs, NoEffect},
 		{"Kubernetes has missed its node", func(p *Case) { p.Green.Pods[0].OnLostNode = true }, "DeletePod"},
 		{"the Services do not select it, however long it terminates", deleted(600, 30), NoEffect},

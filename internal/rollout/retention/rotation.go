@@ -12,11 +12,11 @@ import (
 	"github.com/countersign/countersign/api/v1alpha2"
 	"github.com/countersign/countersign/internal/rollout/candidate"
 	"github.com/countersign/countersign/internal/rollout/effect"
-	"github.com/countersign/countersign/internal/rollout/internal/text"
+	"github.com/countersign/countersign/internal/rollout/text"
 )
 
 // rotateSecrets passes rotations to the copies of all revisions, so that no rollback restores an expired value.
-func (u *State) rotateSecrets() {
+func (u *Planner) rotateSecrets() {
 	secrets := u.in.Secrets
 	for _, secret := range u.in.RotatingCopies() {
 		difference, _ := secrets.Difference(secret)
@@ -36,7 +36,7 @@ func (u *State) rotateSecrets() {
 
 // restartIdleColorIfRequested restarts the Pods of the rollback target or the candidate on request. Otherwise, the next switch
 // would send traffic to Pods that have read an expired value. It comes after rotateSecrets, so the new Pods get the new values.
-func (u *State) restartIdleColorIfRequested() {
+func (u *Planner) restartIdleColorIfRequested() {
 	color := u.candidate.IdleColor()
 	if u.traffic.IsSwitching() || u.traffic.CanReach(color) || u.promoted.TargetIsRedeploying {
 		return
@@ -62,7 +62,7 @@ func (u *State) restartIdleColorIfRequested() {
 }
 
 // warnOfOutdatedSecrets warns of Secrets that are outdated in the active revision, and lists them in the status.
-func (u *State) warnOfOutdatedSecrets() {
+func (u *Planner) warnOfOutdatedSecrets() {
 	u.outdatedSecrets = nil
 	if u.promoted.Active == nil {
 		return
@@ -83,7 +83,7 @@ func (u *State) warnOfOutdatedSecrets() {
 }
 
 // warnOfUnapprovedRotations warns of Secrets that will be outdated after their next rotation.
-func (u *State) warnOfUnapprovedRotations() {
+func (u *Planner) warnOfUnapprovedRotations() {
 	secrets := u.in.Secrets
 	hasTrustedAutomation := len(secrets.Rotators) > 0
 	for _, wanted := range u.in.Config.Wanted {

@@ -17,7 +17,7 @@ const podsEndWithin = 5 * time.Minute
 
 // orphanServiceIfSafe gives a Service back, and reports whether it does. If the Service was never routed to a color, it gets its own
 // selector again. That has to wait until no unapproved Pod with the same labels runs.
-func (u *State) orphanServiceIfSafe(svc *world.Service) bool {
+func (u *Planner) orphanServiceIfSafe(svc *world.Service) bool {
 	orphan := effect.OrphanService{Seen: svc.Seen(), Annotations: svc.Marks.Removal()}
 	deadline := u.in.Release.DeletionTimestamp.Add(podsEndWithin)
 	switch {
@@ -34,7 +34,7 @@ func (u *State) orphanServiceIfSafe(svc *world.Service) bool {
 }
 
 // mayRunUnapprovedPods reports whether a color other than the active one has a Pod that can get traffic, or can start one.
-func (u *State) mayRunUnapprovedPods(color v1alpha2.Color) bool {
+func (u *Planner) mayRunUnapprovedPods(color v1alpha2.Color) bool {
 	isActiveColor := u.promoted.Active != nil && u.promoted.Active.Color == color
 	canGetTraffic := func(pod world.Pod) bool { return !pod.Ended && (pod.Ready || !pod.Terminating) }
 	return !isActiveColor && u.in.InColors(color).Any(func(d *world.Instance) bool {

@@ -10,7 +10,7 @@ import (
 
 // inheritMetadata gives the labels and annotations of each source to the object that runs its present template. An object with an
 // older template keeps its metadata, because a label such as app.kubernetes.io/version would be wrong there.
-func (u *State) inheritMetadata() {
+func (u *Planner) inheritMetadata() {
 	active := u.promoted.Active
 	if active == nil || u.traffic.IsSwitching() || active.RevisionHash != u.in.RevisionHash {
 		return
@@ -26,7 +26,7 @@ func (u *State) inheritMetadata() {
 
 // endDeferrals removes each v1alpha2.DeferredReplicasAnnotation that has no effect any more. It would otherwise return
 // when an autoscaler chooses that number again.
-func (u *State) endDeferrals() {
+func (u *Planner) endDeferrals() {
 	active := u.promoted.Active
 	if active == nil {
 		return

@@ -12,7 +12,7 @@ import (
 	"github.com/countersign/countersign/internal/workload/pruning"
 )
 
-import . "github.com/countersign/countersign/internal/rollout/internal/stagetest"
+import . "github.com/countersign/countersign/internal/rollout/stagetest"
 
 func TestWhenAnUninstallHasEndedTheApplication(t *testing.T) {
 	markedFor := func(tool application.Tool) func(*Case) {
@@ -36,7 +36,7 @@ func TestWhenAnUninstallHasEndedTheApplication(t *testing.T) {
 	shopExists := func(p *Case) { p.Services[0] = BlueService("shop") }
 	shopIsUnrouted := func(p *Case) { p.Status.Active.Services = Routed("admin") }
 
-	ask := func(p *Case, s *State) any { return s.isLeftByItsTool(p.Service("admin")) }
+	ask := func(p *Case, s *Planner) any { return s.isLeftByItsTool(p.Service("admin")) }
 	tables.Answer(t, uninstalled, ask, []Row{
 		{"only a marked Service remains", AsIs, "true"},
 		{"Helm does not know a Service that a rollback has left",

@@ -30,7 +30,7 @@ const maxUnmanagedWorkloads = 64
 //	people promote it                              Unchanged
 //	an upgrade changes the web Pods and records    Changed
 //	people promote that                            Unchanged
-func (u *State) listUnmanagedWorkloads() {
+func (u *Planner) listUnmanagedWorkloads() {
 	stored := u.unmanagedWorkloads
 	isHook := func(workload v1alpha2.UnmanagedWorkloadStatus) bool { return workload.Kind == string(v1alpha2.JobKind) }
 	workloads := slices.DeleteFunc(slices.Clone(stored), isHook)
@@ -83,7 +83,7 @@ func (u *State) listUnmanagedWorkloads() {
 }
 
 // ownBackends returns the backends that are Services of the Release.
-func (u *State) ownBackends(backends []string) (own []string) {
+func (u *Planner) ownBackends(backends []string) (own []string) {
 	for _, backend := range backends {
 		if name, _, _ := strings.Cut(backend, ":"); u.in.Service(name) != nil {
 			own = append(own, backend)
@@ -94,7 +94,7 @@ func (u *State) ownBackends(backends []string) (own []string) {
 
 // checkRoute sets the Problem of a route. A route changes with the apply, but the ports of a Service change only with a switch. So a
 // new port number breaks the route until the promotion, and again after a rollback.
-func (u *State) checkRoute(route *v1alpha2.UnmanagedWorkloadStatus) {
+func (u *Planner) checkRoute(route *v1alpha2.UnmanagedWorkloadStatus) {
 	route.Problem = ""
 	for _, backend := range route.Backends {
 		name, port, _ := strings.Cut(backend, ":")
@@ -111,7 +111,7 @@ func (u *State) checkRoute(route *v1alpha2.UnmanagedWorkloadStatus) {
 }
 
 // warnOfWhatRollbackLeaves lasts until a user applies other manifests than those of the revision that was rolled back.
-func (u *State) warnOfWhatRollbackLeaves() {
+func (u *Planner) warnOfWhatRollbackLeaves() {
 	rolledBack := u.candidate.RolledBack
 	if rolledBack == nil || rolledBack.RevisionHash != u.in.RevisionHash {
 		return
@@ -121,7 +121,7 @@ func (u *State) warnOfWhatRollbackLeaves() {
 	}
 }
 
-func (u *State) compareWithLastPromotion(stored []v1alpha2.UnmanagedWorkloadStatus) (workloads []v1alpha2.UnmanagedWorkloadStatus) {
+func (u *Planner) compareWithLastPromotion(stored []v1alpha2.UnmanagedWorkloadStatus) (workloads []v1alpha2.UnmanagedWorkloadStatus) {
 	for _, found := range u.in.Application.Workloads {
 		workload := v1alpha2.UnmanagedWorkloadStatus{Kind: found.Kind, Name: found.Name, Hash: found.Hash}
 		workload.Backends = u.ownBackends(found.Backends)
@@ -168,7 +168,7 @@ func (u *State) compareWithLastPromotion(stored []v1alpha2.UnmanagedWorkloadStat
 
 // hooksOutsideApproval lists the Jobs of the chart since the last switch that have run without an approval, or that will never run. The
 // operator soon forgets a hook that no Release references, so its entry stays as long as there is a candidate.
-func (u *State) hooksOutsideApproval() (hooks []v1alpha2.UnmanagedWorkloadStatus) {
+func (u *Planner) hooksOutsideApproval() (hooks []v1alpha2.UnmanagedWorkloadStatus) {
 	inNamespace := u.in.Hooks.InNamespace
 	for _, stored := range inNamespace {
 		isOlderThanSwitch := u.promoted.Active != nil && !stored.Time.After(u.promoted.Active.StartTime.Time)
@@ -195,7 +195,7 @@ func (u *State) hooksOutsideApproval() (hooks []v1alpha2.UnmanagedWorkloadStatus
 }
 
 // isOfApplication goes by the name if a hook has no mark. Charts begin their names with that of the Helm release.
-func (u *State) isOfApplication(stored hook.Stored) bool {
+func (u *Planner) isOfApplication(stored hook.Stored) bool {
 	name := u.in.Application.Name
 	return stored.Application == name || (stored.Application == "" && strings.HasPrefix(stored.Job, name))
 }

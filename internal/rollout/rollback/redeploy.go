@@ -41,7 +41,7 @@ func canReclaim(in *world.World, r promoted.Revisions) bool {
 // redeploy starts a target that has lost its Pods, and switches when they are ready. It needs no votes, because the revision was
 // approved before.
 func redeploy(
-	in *world.World, out *effect.Output, r promoted.Revisions, services traffic.State, request Request, progress Progress,
+	in *world.World, out *effect.Output, r promoted.Revisions, services traffic.Services, request Request, progress Progress,
 ) (promoted.Revisions, Progress) {
 	r, claim, deployed := deployTarget(in, out, r, services, request)
 	if deployed != nil {
@@ -64,7 +64,7 @@ func redeploy(
 
 // reclaim deploys the target to the color that it has lent. Once the candidate has freed its capacity, the target is a standby again.
 func reclaim(
-	in *world.World, out *effect.Output, r promoted.Revisions, services traffic.State, progress Progress,
+	in *world.World, out *effect.Output, r promoted.Revisions, services traffic.Services, progress Progress,
 ) (promoted.Revisions, Progress) {
 	r, claim, deployed := deployTarget(in, out, r, services, Request{})
 	idle := claim.Deployments
@@ -78,7 +78,7 @@ func reclaim(
 
 // deployTarget claims the idle color for the target. deployed is that revision as it runs there, and nil until it has its templates.
 func deployTarget(
-	in *world.World, out *effect.Output, r promoted.Revisions, services traffic.State, request Request,
+	in *world.World, out *effect.Output, r promoted.Revisions, services traffic.Services, request Request,
 ) (next promoted.Revisions, claim colors.Claim, deployed *v1alpha2.RevisionStatus) {
 	r.TargetIsRedeploying = true
 	target := *r.Redeployable()
@@ -112,7 +112,7 @@ func deployTarget(
 
 // mayStillGetTraffic reports whether a Service of the active revision can reach the idle color, now or through a canceled switch.
 // Other Services must not stop a rollback, because any user can create them.
-func mayStillGetTraffic(in *world.World, active *v1alpha2.ActiveStatus, services traffic.State) bool {
+func mayStillGetTraffic(in *world.World, active *v1alpha2.ActiveStatus, services traffic.Services) bool {
 	idle := active.Color.Other()
 	reachesIdle := func(svc world.Service) bool {
 		return svc.Owner == in.Release.Name && active.Routes(svc.Name) && in.ServiceReaches(&svc, idle)

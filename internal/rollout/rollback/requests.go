@@ -15,8 +15,8 @@ import (
 	"github.com/countersign/countersign/internal/rollout/colors"
 	"github.com/countersign/countersign/internal/rollout/effect"
 	"github.com/countersign/countersign/internal/rollout/health"
-	"github.com/countersign/countersign/internal/rollout/internal/text"
 	"github.com/countersign/countersign/internal/rollout/promoted"
+	"github.com/countersign/countersign/internal/rollout/text"
 	"github.com/countersign/countersign/internal/rollout/traffic"
 	"github.com/countersign/countersign/internal/rollout/world"
 	"github.com/countersign/countersign/internal/text/wording"
@@ -38,7 +38,7 @@ type Progress struct {
 
 // OnRequest handles an unfinished promotion, or else what people request. One request causes one rollback: afterward there is no
 // target, and the next promotion has another digest.
-func OnRequest(in *world.World, out *effect.Output, r promoted.Revisions, services traffic.State) (promoted.Revisions, Progress) {
+func OnRequest(in *world.World, out *effect.Output, r promoted.Revisions, services traffic.Services) (promoted.Revisions, Progress) {
 	r.TargetIsReapplied = specEqualsTarget(in, r)
 	request := requestedByPeople(in, out, r)
 	progress := Progress{IsRequested: request != nil}
@@ -55,7 +55,7 @@ func OnRequest(in *world.World, out *effect.Output, r promoted.Revisions, servic
 
 // OnFailure handles the verdict of the observation, and the deletion of an active Deployment.
 func OnFailure(
-	in *world.World, out *effect.Output, r promoted.Revisions, services traffic.State, verdict health.Verdict, progress Progress,
+	in *world.World, out *effect.Output, r promoted.Revisions, services traffic.Services, verdict health.Verdict, progress Progress,
 ) (promoted.Revisions, Progress) {
 	switch verdict.Action {
 	case health.AwaitProbe:
@@ -116,7 +116,7 @@ func requestedByPeople(in *world.World, out *effect.Output, r promoted.Revisions
 }
 
 // requestedByPromotion returns a request if a promotion cannot finish, while some Services already select the candidate.
-func requestedByPromotion(in *world.World, out *effect.Output, r promoted.Revisions, services traffic.State) *Request {
+func requestedByPromotion(in *world.World, out *effect.Output, r promoted.Revisions, services traffic.Services) *Request {
 	if targetOf(in, r, services).Readiness != promoted.Warm || !services.SomeServicesHaveSwitched(r.Active) {
 		return nil
 	}

@@ -12,9 +12,9 @@ import (
 	"github.com/countersign/countersign/api/v1alpha2"
 	"github.com/countersign/countersign/internal/rollout/effect"
 	"github.com/countersign/countersign/internal/rollout/health"
-	. "github.com/countersign/countersign/internal/rollout/internal/stagetest"
-	"github.com/countersign/countersign/internal/rollout/internal/stagetest/promotedtest"
 	"github.com/countersign/countersign/internal/rollout/rollback"
+	. "github.com/countersign/countersign/internal/rollout/stagetest"
+	"github.com/countersign/countersign/internal/rollout/stagetest/promotedtest"
 	"github.com/countersign/countersign/internal/rollout/world"
 )
 
@@ -166,18 +166,18 @@ func TestFreeingCapacityForARollback(t *testing.T) {
 			p.Green.Pods[0].GracePeriod = time.Hour
 		}
 	}
-	noRoom := func(p *Case) { p.Green.Pods[1].Unschedulable = true }
+	noCapacity := func(p *Case) { p.Green.Pods[1].Unschedulable = true }
 	step := func(p *Case, s *promotedtest.Stages) { s.OnRequest() }
 	promotedtest.Tables.Step(t, All(WithPrevious, NoPrevious, ReplacedStored, Requested(v1alpha2.RollbackAnnotation, "d1"), OtherPodInGreen), step, []Row{
 		{"there is room", deleted(600), NoEffect},
-		{"the Deployment is still replacing it", noRoom, NoEffect},
-		{"it terminates", All(noRoom, deleted(10)), "wake 20s"},
-		{"it has lost its routing labels", All(noRoom, deleted(30), func(p *Case) {
+		{"the Deployment is still replacing it", noCapacity, NoEffect},
+		{"it terminates", All(noCapacity, deleted(10)), "wake 20s"},
+		{"it has lost its routing labels", All(noCapacity, deleted(30), func(p *Case) {
 			p.UnroutedPods = p.Green.Pods[:1]
 			p.Green.Pods = p.Green.Pods[1:]
 			GreenDown(p)
 		}), "DeletePod(Now)"},
-		{"it terminates too slowly", All(noRoom, deleted(30)), "DeletePod(Now)"},
+		{"it terminates too slowly", All(noCapacity, deleted(30)), "DeletePod(Now)"},
 	})
 }
 

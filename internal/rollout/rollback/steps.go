@@ -13,8 +13,8 @@ import (
 	"github.com/countersign/countersign/internal/rollout/effect"
 	"github.com/countersign/countersign/internal/rollout/health"
 	"github.com/countersign/countersign/internal/rollout/inplace"
-	"github.com/countersign/countersign/internal/rollout/internal/text"
 	"github.com/countersign/countersign/internal/rollout/promoted"
+	"github.com/countersign/countersign/internal/rollout/text"
 	"github.com/countersign/countersign/internal/rollout/traffic"
 	"github.com/countersign/countersign/internal/rollout/world"
 	"github.com/countersign/countersign/internal/text/wording"
@@ -22,7 +22,7 @@ import (
 
 // handle carries out the next step of a request, which can be nil.
 func handle(
-	in *world.World, out *effect.Output, r promoted.Revisions, services traffic.State, request *Request, progress Progress,
+	in *world.World, out *effect.Output, r promoted.Revisions, services traffic.Services, request *Request, progress Progress,
 ) (promoted.Revisions, Progress) {
 	if request == nil {
 		return r, progress
@@ -61,7 +61,7 @@ func handle(
 }
 
 // targetOf returns the target of a rollback. During an unfinished promotion, that is the revision which is still active.
-func targetOf(in *world.World, r promoted.Revisions, services traffic.State) promoted.Target {
+func targetOf(in *world.World, r promoted.Revisions, services traffic.Services) promoted.Target {
 	if r.Active != nil && services.UnfinishedPromotion() != nil {
 		return promoted.Target{RevisionStatus: r.Active.RevisionStatus, Readiness: promoted.Warm}
 	}
@@ -75,7 +75,7 @@ func deadlineOfTarget(active *v1alpha2.ActiveStatus) time.Time {
 
 // startSwitch requests the switch of a rollback, which replaces a switch that is still in progress.
 func startSwitch(
-	in *world.World, out *effect.Output, r promoted.Revisions, services traffic.State, request Request, to v1alpha2.RevisionStatus,
+	in *world.World, out *effect.Output, r promoted.Revisions, services traffic.Services, request Request, to v1alpha2.RevisionStatus,
 	progress Progress,
 ) Progress {
 	if request.isManual() || request.Cause == Health {
@@ -120,7 +120,7 @@ func startSwitch(
 
 // withRoutes gives the target the Services that the rollback switches, with the ports that they had. A rollback needs no
 // approval, so it must not allow people to delete any further Service.
-func withRoutes(in *world.World, r promoted.Revisions, services traffic.State, to v1alpha2.RevisionStatus) v1alpha2.RevisionStatus {
+func withRoutes(in *world.World, r promoted.Revisions, services traffic.Services, to v1alpha2.RevisionStatus) v1alpha2.RevisionStatus {
 	var replaced *v1alpha2.RevisionStatus
 	if active := r.Active; active != nil {
 		isNeededAgain := func(name string) bool {

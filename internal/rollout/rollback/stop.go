@@ -23,7 +23,7 @@ import (
 
 // StopFailedWorkloads updates status.active.stopped. The claim of the active color then leaves those workloads without Pods.
 func StopFailedWorkloads(
-	in *world.World, out *effect.Output, r promoted.Revisions, services traffic.State, progress Progress,
+	in *world.World, out *effect.Output, r promoted.Revisions, services traffic.Services, progress Progress,
 ) promoted.Revisions {
 	if r.Active == nil || services.IsSwitching() {
 		return r
@@ -83,7 +83,7 @@ func endOfStop(in *world.World, active *v1alpha2.ActiveStatus) time.Time {
 }
 
 // Stopped returns the active Deployments that should have no Pods, until the traffic has left them.
-func Stopped(in *world.World, r promoted.Revisions, services traffic.State, progress Progress) world.Environment {
+func Stopped(in *world.World, r promoted.Revisions, services traffic.Services, progress Progress) world.Environment {
 	if r.Active.Stopped == nil || in.HasPassed(endOfStop(in, r.Active)) {
 		return nil
 	}

@@ -16,15 +16,15 @@ import (
 	"github.com/countersign/countersign/api/v1alpha2"
 	"github.com/countersign/countersign/internal/revision/digest"
 	"github.com/countersign/countersign/internal/rollout/effect"
-	"github.com/countersign/countersign/internal/rollout/internal/text"
 	"github.com/countersign/countersign/internal/rollout/promoted"
+	"github.com/countersign/countersign/internal/rollout/text"
 	"github.com/countersign/countersign/internal/rollout/traffic"
 	"github.com/countersign/countersign/internal/rollout/world"
 	"github.com/countersign/countersign/internal/text/wording"
 )
 
 // UpdateServices brings the Services in the promoted revisions up to date.
-func UpdateServices(in *world.World, out *effect.Output, r promoted.Revisions, services traffic.State) promoted.Revisions {
+func UpdateServices(in *world.World, out *effect.Output, r promoted.Revisions, services traffic.Services) promoted.Revisions {
 	r = r.Clone()
 	// Version 0.4.0 and backups lack ListedServices. A ControllerRevision lacks the Services of absent workloads, but the spec has them
 	// for as long as it is unchanged.
@@ -73,7 +73,7 @@ func isGone(in *world.World, out *effect.Output, active *v1alpha2.ActiveStatus, 
 
 // RequestSwitch returns the switch that the Services of the active revision need, or nil. It adds new Services to that revision.
 func RequestSwitch(
-	in *world.World, out *effect.Output, r promoted.Revisions, services traffic.State,
+	in *world.World, out *effect.Output, r promoted.Revisions, services traffic.Services,
 ) (promoted.Revisions, *effect.SwitchRequest) {
 	if r.Active == nil {
 		return r, nil
@@ -94,7 +94,7 @@ func RequestSwitch(
 }
 
 // mayRouteNewServices reports whether the last switch is over, so that a switch for new Services can begin.
-func mayRouteNewServices(in *world.World, r promoted.Revisions, services traffic.State) bool {
+func mayRouteNewServices(in *world.World, r promoted.Revisions, services traffic.Services) bool {
 	if services.IsSwitching() || !services.AllCanceledSwitchesAreFenced() {
 		return false
 	}
@@ -184,7 +184,7 @@ func withProtectedService(active *v1alpha2.ActiveStatus, route v1alpha2.RoutedSe
 const repairLimit = 3
 
 // requestRepair restores modified selectors and ports, and routes recreated Services.
-func requestRepair(in *world.World, out *effect.Output, active *v1alpha2.ActiveStatus, services traffic.State) *effect.SwitchRequest {
+func requestRepair(in *world.World, out *effect.Output, active *v1alpha2.ActiveStatus, services traffic.Services) *effect.SwitchRequest {
 	drifted := DriftedService(in, active, services)
 	if drifted == nil || !services.IsSettled() || !services.AllCanceledSwitchesAreFenced() {
 		return nil
@@ -217,7 +217,7 @@ func describeRepair(active *v1alpha2.ActiveStatus, last *v1alpha2.SwitchStatus, 
 }
 
 // DriftedService returns a Service of the active revision in which another client has changed what the last switch wrote, or nil.
-func DriftedService(in *world.World, active *v1alpha2.ActiveStatus, services traffic.State) *world.Service {
+func DriftedService(in *world.World, active *v1alpha2.ActiveStatus, services traffic.Services) *world.Service {
 	return world.Find(in.Services, func(svc *world.Service) bool {
 		if !active.Routes(svc.Name) || !in.MayWriteSelector(svc) {
 			return false
@@ -243,7 +243,9 @@ func ServiceWithoutActivePods(in *world.World, active *v1alpha2.ActiveStatus) st
 }
 
 // requestEndOfOverlap makes the Services select only the active color, overlapSeconds after they began to select both.
-func requestEndOfOverlap(in *world.World, out *effect.Output, active *v1alpha2.ActiveStatus, services traffic.State) *effect.SwitchRequest {
+func requestEndOfOverlap(
+	in *world.World, out *effect.Output, active *v1alpha2.ActiveStatus, services traffic.Services,
+) *effect.SwitchRequest {
 	sw := services.Switch
 	if sw == nil || sw.PatchTime == nil || services.IsSwitching() || !services.IsOverlapping() {
 		return nil

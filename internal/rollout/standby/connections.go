@@ -11,9 +11,9 @@ import (
 	"github.com/countersign/countersign/api/v1alpha2"
 	"github.com/countersign/countersign/internal/rollout/effect"
 	"github.com/countersign/countersign/internal/rollout/health"
-	"github.com/countersign/countersign/internal/rollout/internal/text"
 	"github.com/countersign/countersign/internal/rollout/promoted"
 	"github.com/countersign/countersign/internal/rollout/routing"
+	"github.com/countersign/countersign/internal/rollout/text"
 	"github.com/countersign/countersign/internal/rollout/traffic"
 	"github.com/countersign/countersign/internal/rollout/world"
 )
@@ -52,7 +52,7 @@ func endOfSwitch(r promoted.Revisions) time.Time {
 }
 
 // isTimeToMoveConnections reports whether the first Pod may terminate that had the traffic before the last promotion.
-func isTimeToMoveConnections(out *effect.Output, r promoted.Revisions, services traffic.State, isUrgent bool) bool {
+func isTimeToMoveConnections(out *effect.Output, r promoted.Revisions, services traffic.Services, isUrgent bool) bool {
 	switch {
 	case isUrgent:
 		return out.IsDue(services.EndOfAbortDelay(r.Active.StartTime.Time))
@@ -97,7 +97,7 @@ func AwaitsOpenConnections(in *world.World, r promoted.Revisions) bool {
 }
 
 // mayMoveConnections reports whether the operator may terminate such Pods, once it isTimeToMoveConnections.
-func mayMoveConnections(in *world.World, r promoted.Revisions, services traffic.State) bool {
+func mayMoveConnections(in *world.World, r promoted.Revisions, services traffic.Services) bool {
 	active := r.Active
 	if teamKeepsPreviousPods(in, active) || !services.IsSettled() || services.IsOverlapping() {
 		return false
@@ -108,7 +108,7 @@ func mayMoveConnections(in *world.World, r promoted.Revisions, services traffic.
 
 // mayReplacePods reports whether new Pods of the standby may start. After an irreversible revision, their init containers could damage
 // the data.
-func mayReplacePods(in *world.World, r promoted.Revisions, services traffic.State) bool {
+func mayReplacePods(in *world.World, r promoted.Revisions, services traffic.Services) bool {
 	activeNeedsCapacity := r.Active.Shortage != nil && !observedTimeIsComplete(r.Active)
 	return !r.Active.Irreversible && !activeNeedsCapacity && !services.CanReach(r.Previous.Color) && mayMoveConnections(in, r, services)
 }

@@ -32,7 +32,7 @@ type Facts struct {
 }
 
 // Claim gives the standby as many Pods as the active revision, so that it can take a rollback. It returns no claim without a standby.
-func Claim(in *world.World, out *effect.Output, r promoted.Revisions, services traffic.State, facts Facts) []colors.Claim {
+func Claim(in *world.World, out *effect.Output, r promoted.Revisions, services traffic.Services, facts Facts) []colors.Claim {
 	if r.Active == nil || r.Previous == nil {
 		return nil
 	}
@@ -86,7 +86,7 @@ func missingAfterReturn(in *world.World, out *effect.Output, r promoted.Revision
 
 // RetireIfDue gives up the Pods of the standby, scaleDownDelaySeconds after the observation. A revision without blue/green
 // workloads has no Pods, and stays the standby.
-func RetireIfDue(in *world.World, out *effect.Output, r promoted.Revisions, services traffic.State) promoted.Revisions {
+func RetireIfDue(in *world.World, out *effect.Output, r promoted.Revisions, services traffic.Services) promoted.Revisions {
 	if r.Previous == nil {
 		return r
 	}
@@ -130,8 +130,8 @@ func RetireIfDue(in *world.World, out *effect.Output, r promoted.Revisions, serv
 
 // TerminateAdoptedPods ends the adopted Pods that neither users nor an automatic rollback need.
 func TerminateAdoptedPods(
-	in *world.World, out *effect.Output, r promoted.Revisions, services traffic.State, facts Facts, adopted adoption.State,
-) adoption.State {
+	in *world.World, out *effect.Output, r promoted.Revisions, services traffic.Services, facts Facts, adopted adoption.Deployments,
+) adoption.Deployments {
 	state := adoption.Promoted{Active: r.Active, IsSwitching: services.IsSwitching()}
 	return adoption.TerminatePods(adopted, out, state, func(workload *v1alpha2.Workload) bool {
 		if workload.Strategy == v1alpha2.BlueGreen {
@@ -150,7 +150,7 @@ func TerminateAdoptedPods(
 
 // trafficHasLeftAdoptedPods is true after the observation. If their copy is ready for a rollback, it is true earlier, so that open
 // connections move to the active revision.
-func trafficHasLeftAdoptedPods(in *world.World, out *effect.Output, r promoted.Revisions, services traffic.State, facts Facts) bool {
+func trafficHasLeftAdoptedPods(in *world.World, out *effect.Output, r promoted.Revisions, services traffic.Services, facts Facts) bool {
 	if !services.IsSettled() {
 		return false
 	}

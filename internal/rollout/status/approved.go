@@ -10,7 +10,7 @@ import (
 	"github.com/countersign/countersign/api/v1alpha2"
 	"github.com/countersign/countersign/internal/approval"
 	"github.com/countersign/countersign/internal/approval/authors"
-	"github.com/countersign/countersign/internal/rollout/internal/text"
+	"github.com/countersign/countersign/internal/rollout/text"
 	"github.com/countersign/countersign/internal/workload/servicespec"
 )
 
@@ -84,7 +84,7 @@ func (r *report) needsMoreVotes() bool {
 // waitsForSelfTest reports whether people agreed to the promotion, but the self-test has not verified the gate.
 func (r *report) waitsForSelfTest() bool {
 	peopleAgreed := r.Gate.Verdict.Outcome == approval.Approved || r.Gate.PromotionReason() != ""
-	return peopleAgreed && !r.in.SelfTest.Intact
+	return peopleAgreed && !r.in.SelfTest.Passed
 }
 
 func (r *report) selfTestMessage() string {

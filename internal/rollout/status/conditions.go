@@ -14,7 +14,7 @@ import (
 	"github.com/countersign/countersign/internal/approval"
 	"github.com/countersign/countersign/internal/approval/receipt"
 	"github.com/countersign/countersign/internal/rollout/effect"
-	"github.com/countersign/countersign/internal/rollout/internal/text"
+	"github.com/countersign/countersign/internal/rollout/text"
 	"github.com/countersign/countersign/internal/rollout/world"
 )
 
@@ -105,11 +105,11 @@ func reportUnobserved(release *v1alpha2.Release, reason, message, waitingFor str
 // listUncountedVotes adds the votes that have arrived since the last decision, so that each approver can see that their vote was
 // received.
 func (r *report) listUncountedVotes() {
-	for _, slot := range receipt.Slots(r.in.Release.Annotations, v1alpha2.VotePrefix) {
-		isListed := slices.ContainsFunc(r.status.Votes, func(vote v1alpha2.VoteStatus) bool { return vote.Key == slot })
+	for _, suffix := range receipt.Suffixes(r.in.Release.Annotations, v1alpha2.VotePrefix) {
+		isListed := slices.ContainsFunc(r.status.Votes, func(vote v1alpha2.VoteStatus) bool { return vote.Key == suffix })
 		if !isListed && len(r.status.Votes) < approval.MaxVotes {
 			why := "The operator cannot evaluate this vote until it can read the objects of the Release"
-			r.status.Votes = append(r.status.Votes, v1alpha2.VoteStatus{Key: slot, Message: why})
+			r.status.Votes = append(r.status.Votes, v1alpha2.VoteStatus{Key: suffix, Message: why})
 		}
 	}
 }

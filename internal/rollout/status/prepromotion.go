@@ -5,7 +5,7 @@ package status
 
 import (
 	"github.com/countersign/countersign/api/v1alpha2"
-	"github.com/countersign/countersign/internal/rollout/internal/text"
+	"github.com/countersign/countersign/internal/rollout/text"
 )
 
 // succeededJobsPhrase names the Jobs that succeeded for a candidate that people have stopped. It is empty if no Job did.

@@ -10,7 +10,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha2"
 	"github.com/countersign/countersign/internal/revision"
-	"github.com/countersign/countersign/internal/rollout/internal/text"
+	"github.com/countersign/countersign/internal/rollout/text"
 	"github.com/countersign/countersign/internal/summary"
 	"github.com/countersign/countersign/internal/text/wording"
 )

@@ -19,10 +19,10 @@ import (
 	"github.com/countersign/countersign/internal/rollout/effect"
 	"github.com/countersign/countersign/internal/rollout/gate"
 	"github.com/countersign/countersign/internal/rollout/inplace"
-	"github.com/countersign/countersign/internal/rollout/internal/text"
 	"github.com/countersign/countersign/internal/rollout/observation"
 	"github.com/countersign/countersign/internal/rollout/promoted"
 	"github.com/countersign/countersign/internal/rollout/retention"
+	"github.com/countersign/countersign/internal/rollout/text"
 	"github.com/countersign/countersign/internal/rollout/traffic"
 	"github.com/countersign/countersign/internal/rollout/verification"
 	"github.com/countersign/countersign/internal/rollout/world"
@@ -37,14 +37,14 @@ type Results struct {
 	// CandidateWrites are the writes to the candidate's color.
 	CandidateWrites []effect.Action
 
-	Traffic      traffic.State
+	Traffic      traffic.Services
 	Promoted     promoted.Revisions
 	Observation  observation.Result
-	InPlace      inplace.State
-	Candidate    candidate.State
-	Gate         gate.State
-	Verification verification.State
-	Retention    retention.State
+	InPlace      inplace.Workloads
+	Candidate    candidate.Candidate
+	Gate         gate.Gate
+	Verification verification.Verifier
+	Retention    retention.Planner
 }
 
 // Status returns the fields of the next status that the stages have set so far.
@@ -148,7 +148,7 @@ func (r *report) fillSummary() {
 	status.Phase = r.currentPhase()
 	status.Blockers = r.listBlockers()
 	status.WaitingFor = text.Clip(r.waitingFor(), 256)
-	status.MissingApprovals = text.Clip(gate.MissingSeatsPhrase(r.Gate.Verdict), 256)
+	status.MissingApprovals = text.Clip(gate.MissingApprovalsPhrase(r.Gate.Verdict), 256)
 	status.Review = r.review()
 	status.ToRollBack = r.rollbackCommand()
 	status.Conditions = slices.Clone(before.Conditions)

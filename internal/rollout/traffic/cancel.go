@@ -9,14 +9,14 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha2"
 	"github.com/countersign/countersign/internal/rollout/effect"
-	"github.com/countersign/countersign/internal/rollout/internal/text"
+	"github.com/countersign/countersign/internal/rollout/text"
 	"github.com/countersign/countersign/internal/rollout/world"
 )
 
 // cancelSwitch ends a promotion that was interrupted before any traffic moved, for example by a crash. The
 // approvals and the candidate can have changed since. If a Service was deleted meanwhile, that Service may have
 // switched before, so a break-glass still needs its review.
-func (t *State) cancelSwitch(sw *v1alpha2.SwitchStatus) {
+func (t *Services) cancelSwitch(sw *v1alpha2.SwitchStatus) {
 	sw.CancelTime = t.in.MicroTimestamp()
 	sw.Message = "The switch was interrupted before any traffic moved. The operator checks everything again"
 	if t.in.DeniedWrite != "" {
@@ -36,7 +36,7 @@ func (t *State) cancelSwitch(sw *v1alpha2.SwitchStatus) {
 
 // fenceServices gives the Services the epoch of the last switch, and keeps their selectors. A slow process can then no longer
 // carry out a canceled switch. The package comment has an example.
-func (t *State) fenceServices() {
+func (t *Services) fenceServices() {
 	sw := t.switchToFence()
 	if sw == nil {
 		return
@@ -58,7 +58,7 @@ func (t *State) fenceServices() {
 //
 // For example, promotion 5 switches shop, and adds the Service admin. It has patched only shop when rollback 6 replaces it.
 // The rollback does not write admin, so a slow process can still patch admin with epoch 5. The fence gives admin epoch 6.
-func (t *State) switchToFence() *v1alpha2.SwitchStatus {
+func (t *Services) switchToFence() *v1alpha2.SwitchStatus {
 	sw := t.Switch
 	if sw == nil {
 		return nil
@@ -70,30 +70,30 @@ func (t *State) switchToFence() *v1alpha2.SwitchStatus {
 }
 
 // needsFence reports whether a Service of the Release has an older epoch than a switch. A slow process can still patch such a Service.
-func (t *State) needsFence(sw *v1alpha2.SwitchStatus, svc *world.Service) bool {
+func (t *Services) needsFence(sw *v1alpha2.SwitchStatus, svc *world.Service) bool {
 	return svc.Owner == t.in.Release.Name && svc.Epoch < sw.Epoch
 }
 
 // AllCanceledSwitchesAreFenced reports whether no canceled switch can still happen. It is true if none was canceled.
-func (t *State) AllCanceledSwitchesAreFenced() bool {
+func (t *Services) AllCanceledSwitchesAreFenced() bool {
 	sw := t.switchToFence()
 	return sw == nil || world.Find(t.in.Services, func(svc *world.Service) bool { return t.needsFence(sw, svc) }) == nil
 }
 
 // CanceledSwitchMayStillRoute reports whether endpoints may still follow a canceled switch. A slow process can patch a Service
 // for that switch before the fence arrives. The operator then corrects the selector, and the endpoints follow a moment later.
-func (t *State) CanceledSwitchMayStillRoute() bool {
+func (t *Services) CanceledSwitchMayStillRoute() bool {
 	return !t.in.HasPassed(t.canceledSwitchRoutesUntil())
 }
 
 // CanceledSwitchIsHarmless reports whether no slow process can still write a canceled switch, and no such write still has an effect.
-func (t *State) CanceledSwitchIsHarmless() bool {
+func (t *Services) CanceledSwitchIsHarmless() bool {
 	return t.AllCanceledSwitchesAreFenced() && !t.CanceledSwitchMayStillRoute()
 }
 
 // canceledSwitchRoutesUntil returns when CanceledSwitchMayStillRoute becomes false, or zero. The correction of a selector
 // uses an epoch, so the Release then has a larger epoch than its last switch.
-func (t *State) canceledSwitchRoutesUntil() time.Time {
+func (t *Services) canceledSwitchRoutesUntil() time.Time {
 	if sw := t.Switch; sw != nil && sw.CancelTime != nil && t.epoch > sw.Epoch {
 		return sw.CancelTime.Add(world.PollInterval)
 	}
@@ -111,13 +111,13 @@ const (
 
 // IsBackingOff reports whether the next promotion has to wait, because the last ones were canceled. For
 // example, another admission policy can deny each of them.
-func (t *State) IsBackingOff() bool {
+func (t *Services) IsBackingOff() bool {
 	return !t.in.HasPassed(t.retryTime()) && t.triesSinceActiveSwitch() >= quickTries
 }
 
 // triesSinceActiveSwitch counts the switches after the switch to the active revision. Each uses one epoch. So if the active
 // revision has epoch 4, and switch 7 was canceled, there were 3 tries.
-func (t *State) triesSinceActiveSwitch() int64 {
+func (t *Services) triesSinceActiveSwitch() int64 {
 	if t.active != nil {
 		return t.Switch.Epoch - t.active.Epoch
 	}
@@ -125,7 +125,7 @@ func (t *State) triesSinceActiveSwitch() int64 {
 }
 
 // retryTime returns the earliest time for another try of a canceled switch, or zero.
-func (t *State) retryTime() time.Time {
+func (t *Services) retryTime() time.Time {
 	sw := t.Switch
 	switch {
 	case sw == nil || sw.CancelTime == nil:

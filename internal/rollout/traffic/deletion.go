@@ -11,7 +11,7 @@ import (
 )
 
 // FinishForDeletion notes in the status how far a promotion got before the Release was deleted. It writes no Service.
-func FinishForDeletion(in *world.World) State {
+func FinishForDeletion(in *world.World) Services {
 	t := FromStatus(in)
 	sw := t.SwitchInFlight()
 	if sw == nil || !sw.Reason.Promotes() {
@@ -28,7 +28,7 @@ func FinishForDeletion(in *world.World) State {
 }
 
 // DrainedTime returns until when a deletion waits, because nodes may still send traffic to the other color. It can be zero.
-func (t *State) DrainedTime() time.Time {
+func (t *Services) DrainedTime() time.Time {
 	sw := t.Switch
 	until := t.forwardsUntil()
 	switch {

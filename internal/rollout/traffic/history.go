@@ -10,7 +10,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha2"
 	"github.com/countersign/countersign/internal/approval"
-	"github.com/countersign/countersign/internal/rollout/internal/text"
+	"github.com/countersign/countersign/internal/rollout/text"
 	"github.com/countersign/countersign/internal/text/wording"
 )
 
@@ -23,7 +23,7 @@ const (
 
 // addToHistory adds a switch to the history, and removes the oldest entries. The end of an overlap gets no entry, because it
 // belongs to the switch that began the overlap.
-func (t *State) addToHistory(sw *v1alpha2.SwitchStatus) {
+func (t *Services) addToHistory(sw *v1alpha2.SwitchStatus) {
 	if sw.Reason == v1alpha2.SwitchEndOverlap {
 		return
 	}
@@ -37,7 +37,7 @@ func (t *State) addToHistory(sw *v1alpha2.SwitchStatus) {
 	t.History = kept
 }
 
-func (t *State) newHistoryEntry(sw *v1alpha2.SwitchStatus) v1alpha2.HistoryEntry {
+func (t *Services) newHistoryEntry(sw *v1alpha2.SwitchStatus) v1alpha2.HistoryEntry {
 	entry := v1alpha2.HistoryEntry{
 		Epoch:          sw.Epoch,
 		Reason:         sw.Reason,

@@ -14,7 +14,7 @@ import (
 
 // IsNarrowingSelectors reports whether a Service has yet to select only the adopted Pods. Until then, a new Pod with their labels
 // would get traffic.
-func (t *State) IsNarrowingSelectors() bool { return t.narrowingSelectors }
+func (t *Services) IsNarrowingSelectors() bool { return t.narrowingSelectors }
 
 // selectorOfOldPods returns the selector with which a Service reaches only the Pods of the adopted Deployment, or nil if it
 // never selected them.
@@ -30,7 +30,7 @@ func selectorOfOldPods(adopted *v1alpha2.AdoptedStatus, svc *world.Service) map[
 // Before its first promotion, a Service selects the Pods of the adopted Deployment by labels that the candidate has too.
 // narrowSelectorIfNeeded adds the pod-template-hash of these old Pods to the selector, so the Service keeps its endpoints
 // and gets no new ones. It reports whether the Service still lacks that selector.
-func (t *State) narrowSelectorIfNeeded(adopted *v1alpha2.AdoptedStatus, svc *world.Service) bool {
+func (t *Services) narrowSelectorIfNeeded(adopted *v1alpha2.AdoptedStatus, svc *world.Service) bool {
 	narrowed := selectorOfOldPods(adopted, svc)
 	if narrowed[servicespec.HashLabel] == "" {
 		return false
@@ -51,7 +51,7 @@ func (t *State) narrowSelectorIfNeeded(adopted *v1alpha2.AdoptedStatus, svc *wor
 
 // followManifests keeps the Services such that tools can apply their manifests, and see no difference afterwards.
 // It changes no endpoints.
-func (t *State) followManifests() {
+func (t *Services) followManifests() {
 	for i := range t.in.Services {
 		svc := &t.in.Services[i]
 		if preview := svc.Preview; !preview.Foreign && preview.Manifest.OperatorEntry > 0 {
@@ -73,7 +73,7 @@ func (t *State) followManifests() {
 }
 
 // mayChangeNodePorts reports whether a change waits on a Service, and people have approved that change or the removal of the Service.
-func (t *State) mayChangeNodePorts(svc *world.Service) bool {
+func (t *Services) mayChangeNodePorts(svc *world.Service) bool {
 	if svc.Manifest.NodePorts == nil || t.active == nil {
 		return false
 	}
@@ -85,7 +85,7 @@ func (t *State) mayChangeNodePorts(svc *world.Service) bool {
 //
 // While new ports or node ports wait, the selector has no key of the manifest. Helm 3 sends nothing for a manifest that the
 // Service matches, so it could not withdraw those ports otherwise.
-func (t *State) selectorWithManifestKeys(svc *world.Service) map[string]string {
+func (t *Services) selectorWithManifestKeys(svc *world.Service) map[string]string {
 	if !t.active.Routes(svc.Name) || !svc.HasOwnerAndEpoch || !svc.Selects(&t.active.RevisionStatus) {
 		return svc.Selector
 	}
@@ -102,7 +102,7 @@ func (t *State) selectorWithManifestKeys(svc *world.Service) map[string]string {
 
 // manifestKeysAfter returns the keys of its manifest that a Service keeps in a switch. During an overlap, the Pods of both
 // colors must have them.
-func (t *State) manifestKeysAfter(sw *v1alpha2.SwitchStatus, svc *world.Service) map[string]string {
+func (t *Services) manifestKeysAfter(sw *v1alpha2.SwitchStatus, svc *world.Service) map[string]string {
 	keys := t.in.ManifestKeysIn(&sw.To, svc)
 	if sw.OverlapSeconds > 0 {
 		return t.in.SelectorKeysFor(keys, v1alpha2.BackendOf(sw.To.Services, svc.Name).Slot(sw.To.Color.Other()))
@@ -112,7 +112,7 @@ func (t *State) manifestKeysAfter(sw *v1alpha2.SwitchStatus, svc *world.Service)
 
 // orphanService returns a Service that the spec no longer names to its team, with the selector and the ports of its manifest. An
 // unrouted Service keeps selecting nothing if it would otherwise select the candidate.
-func (t *State) orphanService(svc *world.Service) {
+func (t *Services) orphanService(svc *world.Service) {
 	if svc.Manifest.NodePorts != nil {
 		t.out.DoLater(effect.NewChangeNodePorts(svc))
 		return // The next decision returns it.

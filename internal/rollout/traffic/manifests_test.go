@@ -8,12 +8,12 @@ import (
 	"testing"
 
 	"github.com/countersign/countersign/api/v1alpha2"
-	. "github.com/countersign/countersign/internal/rollout/internal/stagetest"
+	. "github.com/countersign/countersign/internal/rollout/stagetest"
 	"github.com/countersign/countersign/internal/workload/servicespec"
 )
 
 func TestNarrowingToTheOldPods(t *testing.T) {
-	step := func(p *Case, s *State) {
+	step := func(p *Case, s *Services) {
 		if s.takeOwnership(p.Status.Adopted); s.IsNarrowingSelectors() {
 			s.out.RecordEvent("Waits", "")
 		}
@@ -37,7 +37,7 @@ func TestNarrowingToTheOldPods(t *testing.T) {
 }
 
 func TestKeysOfTheManifest(t *testing.T) {
-	ask := func(p *Case, s *State) any {
+	ask := func(p *Case, s *Services) any {
 		own, _ := servicespec.Split(s.selectorWithManifestKeys(&p.Services[0]))
 		return fmt.Sprint(own, s.manifestKeysAfter(&v1alpha2.SwitchStatus{To: RevisionIn(Green, "2")}, &p.Services[0]),
 			s.manifestKeysAfter(&v1alpha2.SwitchStatus{To: RevisionIn(Green, "2"), OverlapSeconds: 5}, &p.Services[0]))

@@ -18,7 +18,7 @@ import (
 // overlapSeconds returns how many seconds a switch takes between these steps. It is 0 if the colors do not change, if ports or backends
 // change, or if the Services already select both colors. It is also 0 if the color that loses the traffic has no ready Pod, or
 // if its Deployment was modified, or if the Services would also reach a third revision.
-func (t *State) overlapSeconds(request effect.SwitchRequest) int32 {
+func (t *Services) overlapSeconds(request effect.SwitchRequest) int32 {
 	from := t.active
 	if from == nil || from.Color == request.To.Color {
 		return 0
@@ -43,7 +43,7 @@ func (t *State) overlapSeconds(request effect.SwitchRequest) int32 {
 
 // wouldReachStray reports whether a Service that selects both colors would reach a Deployment of neither revision. An earlier candidate can
 // have left it, if only one of them has the workload.
-func (t *State) wouldReachStray(from, to *v1alpha2.RevisionStatus) bool {
+func (t *Services) wouldReachStray(from, to *v1alpha2.RevisionStatus) bool {
 	promoted := slices.Concat(t.in.EnvironmentOf(from), t.in.EnvironmentOf(to))
 	return t.in.InColors(v1alpha2.Blue, v1alpha2.Green).Any(func(d *world.Instance) bool {
 		return !promoted.Has(d.Slot) && v1alpha2.ServesTraffic(to.Services, d.Slot.Workload)
@@ -51,13 +51,13 @@ func (t *State) wouldReachStray(from, to *v1alpha2.RevisionStatus) bool {
 }
 
 // ServiceOverlaps reports whether a Service selects both colors because the last switch has an overlap.
-func (t *State) ServiceOverlaps(svc *world.Service) bool {
+func (t *Services) ServiceOverlaps(svc *world.Service) bool {
 	sw := t.Switch
 	hasOverlap := sw != nil && sw.CancelTime == nil && sw.OverlapSeconds > 0
 	return hasOverlap && svc.SelectsBothColors && svc.Epoch == sw.Epoch
 }
 
 // IsOverlapping reports whether any Service selects both colors.
-func (t *State) IsOverlapping() bool {
+func (t *Services) IsOverlapping() bool {
 	return slices.ContainsFunc(t.in.Services, func(svc world.Service) bool { return t.in.MayWriteSelector(&svc) && svc.SelectsBothColors })
 }

@@ -15,7 +15,7 @@ import (
 
 // ManageServices takes ownership of the Services in the spec, and orphans those that
 // the Release no longer needs. It waits while a switch is in progress or requested.
-func ManageServices(t State, active *v1alpha2.ActiveStatus, adopted *v1alpha2.AdoptedStatus) State {
+func ManageServices(t Services, active *v1alpha2.ActiveStatus, adopted *v1alpha2.AdoptedStatus) Services {
 	t.active = active
 	t.deleteStaleSlices() // a rollback would otherwise wait for them
 	if t.IsSwitching() {
@@ -36,7 +36,7 @@ func ManageServices(t State, active *v1alpha2.ActiveStatus, adopted *v1alpha2.Ad
 
 // deleteStaleSlices removes old addresses from the approved names. Admission cannot prevent them: any user can hold up the deletion of
 // an EndpointSlice, with an object that names the slice as its owner.
-func (t *State) deleteStaleSlices() {
+func (t *Services) deleteStaleSlices() {
 	for i := range t.in.Services {
 		svc := &t.in.Services[i]
 		if !t.active.Reserves(svc.Name) {
@@ -51,7 +51,7 @@ func (t *State) deleteStaleSlices() {
 // takeBackServices takes the Services of a restored revision from their present users, and then restores their ports. These are two
 // writes, because a quota for node ports can deny the second one. If the spec lists such a Service with other ports, those ports
 // belong to the candidate and stay.
-func (t *State) takeBackServices() {
+func (t *Services) takeBackServices() {
 	if t.active == nil {
 		return
 	}
@@ -96,7 +96,7 @@ func (t *State) takeBackServices() {
 
 // withholdReservedServices makes each Service that has no promoted workload select nothing. If a Service that the operator has never
 // routed already leads elsewhere, people have to decide, so the operator cuts no traffic. An invalid spec does not delay this.
-func (t *State) withholdReservedServices() {
+func (t *Services) withholdReservedServices() {
 	for i := range t.in.Services {
 		svc := &t.in.Services[i]
 		if !t.in.MustLeadNowhere(t.active, svc) || !t.in.MayWriteSelector(svc) || t.isTakingBack(svc) {
@@ -120,7 +120,7 @@ func (t *State) withholdReservedServices() {
 }
 
 // selectsRestoredWorkload reports whether a Service that a rollback takes back reaches the approved Pods on the approved ports.
-func (t *State) selectsRestoredWorkload(svc *world.Service) bool {
+func (t *Services) selectsRestoredWorkload(svc *world.Service) bool {
 	if t.active == nil {
 		return false
 	}
@@ -130,20 +130,20 @@ func (t *State) selectsRestoredWorkload(svc *world.Service) bool {
 }
 
 // hasStartedWorkload reports whether a listed Service belongs to a new in-place workload that has its approval to start.
-func (t *State) hasStartedWorkload(svc *world.Service) bool {
+func (t *Services) hasStartedWorkload(svc *world.Service) bool {
 	isListed := v1alpha2.HasService(t.in.Spec.Written.Services, svc.Name)
 	return isListed && t.in.StartedEarly(t.in.NewestBackendOf(svc).Slot(v1alpha2.Blue))
 }
 
 // routeToStartedWorkload does not wait for the promotion, because the candidate may need that workload to become ready.
-func (t *State) routeToStartedWorkload(svc *world.Service) {
+func (t *Services) routeToStartedWorkload(svc *world.Service) {
 	if slot := t.in.NewestBackendOf(svc).Slot(v1alpha2.Blue); svc.Slot() != slot {
 		t.writeOwnership(effect.TakeOwnership{Seen: svc.Seen(), Restore: slot.Labels(t.in.Release.Name), Epoch: t.ownershipEpoch()})
 	}
 }
 
 // isTakingBack reports whether takeBackServices has a write for a Service.
-func (t *State) isTakingBack(svc *world.Service) bool {
+func (t *Services) isTakingBack(svc *world.Service) bool {
 	return slices.ContainsFunc(t.out.LaterActions, func(action effect.Action) bool {
 		write, isTakeBack := action.(effect.TakeBackService)
 		return isTakeBack && write.Service == svc.Name
@@ -151,7 +151,7 @@ func (t *State) isTakingBack(svc *world.Service) bool {
 }
 
 // takeOwnership takes ownership of the Services before they select any revision.
-func (t *State) takeOwnership(adopted *v1alpha2.AdoptedStatus) {
+func (t *Services) takeOwnership(adopted *v1alpha2.AdoptedStatus) {
 	for i := range t.in.Services {
 		svc := &t.in.Services[i]
 		if !t.in.MayWriteSelector(svc) || !v1alpha2.HasService(t.in.Spec.Written.Services, svc.Name) {
@@ -187,7 +187,7 @@ func (t *State) takeOwnership(adopted *v1alpha2.AdoptedStatus) {
 //	app=old   any         the operator takes ownership, and keeps the selector
 //	app=shop  none        the operator takes ownership, and makes the Service select nothing
 //	app=shop  other Pods  the Release stalls with the reason SelectorConflict
-func (t *State) takeOwnershipOf(adopted *v1alpha2.AdoptedStatus, svc *world.Service) {
+func (t *Services) takeOwnershipOf(adopted *v1alpha2.AdoptedStatus, svc *world.Service) {
 	selectsAllowedColor := svc.Color != "" && t.in.MayServe(t.active, svc.Color)
 	matchesCandidate := t.selectsCandidate(svc.Selector) || t.reachesUnpromotedColor(svc)
 	hasTraffic := t.hasOtherEndpoints(svc) || maps.Equal(svc.Selector, selectorOfOldPods(adopted, svc))
@@ -222,13 +222,13 @@ func (t *State) takeOwnershipOf(adopted *v1alpha2.AdoptedStatus, svc *world.Serv
 	}
 }
 
-func (t *State) hasAdoptedPodsFor(svc *world.Service) bool {
+func (t *Services) hasAdoptedPodsFor(svc *world.Service) bool {
 	return t.in.SourceOf(t.in.NewestBackendOf(svc).Workload).Adopted.Ready > 0
 }
 
 // selectsUnpromotedInPlace reports whether an unfinished promotion has switched a Service to an in-place workload, and the Service
 // may have its own selector again. That workload can end, while the old Pods of its Deployment still run.
-func (t *State) selectsUnpromotedInPlace(svc *world.Service) bool {
+func (t *Services) selectsUnpromotedInPlace(svc *world.Service) bool {
 	if t.hasStartedWorkload(svc) && len(t.in.SourceOf(svc.Workload).ReplicaSets) == 0 {
 		return false
 	}
@@ -236,7 +236,7 @@ func (t *State) selectsUnpromotedInPlace(svc *world.Service) bool {
 }
 
 // ownershipEpoch returns the epoch for a selector that changes outside a switch. All such writes of a decision share one.
-func (t *State) ownershipEpoch() int64 {
+func (t *Services) ownershipEpoch() int64 {
 	if t.epoch == t.in.Release.Status.Epoch {
 		t.epoch = t.nextEpoch()
 	}
@@ -244,13 +244,13 @@ func (t *State) ownershipEpoch() int64 {
 }
 
 // writeOwnership adds the write, and notes that the Release does not own all its Services yet.
-func (t *State) writeOwnership(write effect.TakeOwnership) {
+func (t *Services) writeOwnership(write effect.TakeOwnership) {
 	t.takingOwnership = true
 	t.out.DoLater(write)
 }
 
 // unrouteService makes a Service select nothing, after it was changed to select an unapproved revision.
-func (t *State) unrouteService(svc *world.Service) {
+func (t *Services) unrouteService(svc *world.Service) {
 	t.writeOwnership(effect.TakeOwnership{Seen: svc.Seen(), Unroute: true, Epoch: t.ownershipEpoch()})
 }
 
@@ -260,19 +260,19 @@ func selectsBlueOrGreen(svc *world.Service) bool {
 }
 
 // selectsCandidate reports whether a selector would match Pods of the candidate in either color.
-func (t *State) selectsCandidate(selector map[string]string) bool {
+func (t *Services) selectsCandidate(selector map[string]string) bool {
 	return t.in.CandidateBehind(selector).Workload != ""
 }
 
 // reachesUnpromotedColor reports whether the selector of a manifest matches Pods that an earlier candidate has left in a color.
-func (t *State) reachesUnpromotedColor(svc *world.Service) bool {
+func (t *Services) reachesUnpromotedColor(svc *world.Service) bool {
 	isReached := func(color v1alpha2.Color) bool { return svc.Endpoints.Of(color) > 0 && !t.in.MayServe(t.active, color) }
 	return !svc.IsRouted() && (isReached(v1alpha2.Blue) || isReached(v1alpha2.Green))
 }
 
 // hasOtherEndpoints reports whether a Service has endpoints that are not of the candidate. The Pods that a deleted Release has left
 // count as soon as the selector matches them, because their endpoints can appear before the operator's write arrives.
-func (t *State) hasOtherEndpoints(svc *world.Service) bool {
+func (t *Services) hasOtherEndpoints(svc *world.Service) bool {
 	for _, color := range []v1alpha2.Color{v1alpha2.Blue, v1alpha2.Green} {
 		selectsOrphanedPods := t.in.InColors(color).Any(func(d *world.Instance) bool {
 			return d.Foreign && d.Ready > 0 && world.SelectorMatches(svc.Selector, d.Template.Labels)
@@ -286,7 +286,7 @@ func (t *State) hasOtherEndpoints(svc *world.Service) bool {
 
 // orphanServices orphans Services that neither the spec nor the active revision names. If such a Service selects another
 // revision, and has no selector of its own to return to, the operator first makes it select nothing.
-func (t *State) orphanServices() {
+func (t *Services) orphanServices() {
 	for i := range t.in.Services {
 		svc := &t.in.Services[i]
 		hasOwnPreview := svc.Preview.Exists && !svc.Preview.Foreign
@@ -314,7 +314,7 @@ func (t *State) orphanServices() {
 }
 
 // OwnsServices reports whether the Release owns all Services of the spec.
-func (t *State) OwnsServices() bool {
+func (t *Services) OwnsServices() bool {
 	if t.takingOwnership {
 		return false // the write can also correct the selector of a Service that the Release already owns
 	}
@@ -338,7 +338,7 @@ func (t *State) OwnsServices() bool {
 }
 
 // selectorAdvice says how to keep a selector from matching the candidate.
-func (t *State) selectorAdvice(svc *world.Service) string {
+func (t *Services) selectorAdvice(svc *world.Service) string {
 	if svc.UnmanagedWorkload != "" {
 		return fmt.Sprintf("It also selects %s, which would lose its traffic. "+
 			"Give the Service a selector that matches only one of them, or remove it from spec.services", svc.UnmanagedWorkload)

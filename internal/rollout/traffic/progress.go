@@ -10,13 +10,13 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha2"
 	"github.com/countersign/countersign/internal/rollout/effect"
-	"github.com/countersign/countersign/internal/rollout/internal/text"
+	"github.com/countersign/countersign/internal/rollout/text"
 	"github.com/countersign/countersign/internal/rollout/world"
 	"github.com/countersign/countersign/internal/text/wording"
 )
 
 // updateSwitch updates status.switch from the state of the Services. If no case applies, RunSwitch patches the remaining Services.
-func (t *State) updateSwitch() {
+func (t *Services) updateSwitch() {
 	sw := t.SwitchInFlight()
 	if sw == nil {
 		t.fenceServices()
@@ -39,7 +39,7 @@ func (t *State) updateSwitch() {
 
 // switchedServices reports whether all, and whether some, Services of a switch select the target. If every Service has been
 // deleted, all is true and some is false. So a switch is complete only if both are true.
-func (t *State) switchedServices(sw *v1alpha2.SwitchStatus) (all, some bool) {
+func (t *Services) switchedServices(sw *v1alpha2.SwitchStatus) (all, some bool) {
 	all = true
 	// If no Service can show that the switch has happened, it has happened unless its AuditRecord is still missing.
 	some = t.awaitsNoService(sw) && t.in.Audit.UnrecordedEpoch != sw.Epoch
@@ -55,7 +55,7 @@ func (t *State) switchedServices(sw *v1alpha2.SwitchStatus) (all, some bool) {
 
 // awaitsNoService reports whether a switch has no Service to wait for. That also holds for a rollback or a repair
 // after every Service of the active revision has been replaced with one that has other ports.
-func (t *State) awaitsNoService(sw *v1alpha2.SwitchStatus) bool {
+func (t *Services) awaitsNoService(sw *v1alpha2.SwitchStatus) bool {
 	if sw.Reason.Promotes() {
 		return len(sw.To.Services) == 0
 	}
@@ -69,7 +69,7 @@ func (t *State) awaitsNoService(sw *v1alpha2.SwitchStatus) bool {
 }
 
 // SomeServicesHaveSwitched reports whether some Services already select the target of the switch in progress.
-func (t *State) SomeServicesHaveSwitched(active *v1alpha2.ActiveStatus) bool {
+func (t *Services) SomeServicesHaveSwitched(active *v1alpha2.ActiveStatus) bool {
 	withRoutes := *t
 	withRoutes.active = active
 	_, some := withRoutes.switchedServices(t.Switch)
@@ -77,7 +77,7 @@ func (t *State) SomeServicesHaveSwitched(active *v1alpha2.ActiveStatus) bool {
 }
 
 // completeSwitch notes in the status that all Services select the target. The target of a promotion is then the active revision.
-func (t *State) completeSwitch(sw *v1alpha2.SwitchStatus) {
+func (t *Services) completeSwitch(sw *v1alpha2.SwitchStatus) {
 	sw.PatchTime = t.in.MicroTimestamp()
 	if since := t.in.PostponedSince; since.After(sw.StartTime.Time) {
 		// An earlier decision has already seen the switched Services, but the operator postponed its write of the status.
@@ -94,7 +94,7 @@ func (t *State) completeSwitch(sw *v1alpha2.SwitchStatus) {
 }
 
 // recordSwitchEvents reports a completed switch. The event is a warning unless the switch belongs to an ordinary release.
-func (t *State) recordSwitchEvents(sw *v1alpha2.SwitchStatus) {
+func (t *Services) recordSwitchEvents(sw *v1alpha2.SwitchStatus) {
 	selected := string(sw.To.Color)
 	if sw.OverlapSeconds > 0 {
 		selected = fmt.Sprintf("both colors for %s, and then %s", wording.Seconds(sw.OverlapSeconds), selected)
@@ -119,7 +119,7 @@ func (t *State) recordSwitchEvents(sw *v1alpha2.SwitchStatus) {
 }
 
 // settleIfEndpointsFollow ends a switch once the endpoints follow the selectors.
-func (t *State) settleIfEndpointsFollow(sw *v1alpha2.SwitchStatus) {
+func (t *Services) settleIfEndpointsFollow(sw *v1alpha2.SwitchStatus) {
 	if !t.endpointsFollow(sw) {
 		return
 	}
@@ -131,7 +131,7 @@ func (t *State) settleIfEndpointsFollow(sw *v1alpha2.SwitchStatus) {
 
 // endpointsFollow reports whether all endpoints of the Services belong to the target of a switch or, during an overlap, to
 // either color. It is false if all Services are missing.
-func (t *State) endpointsFollow(sw *v1alpha2.SwitchStatus) bool {
+func (t *Services) endpointsFollow(sw *v1alpha2.SwitchStatus) bool {
 	followed := t.awaitsNoService(sw)
 	for i := range t.in.Services {
 		svc := &t.in.Services[i]
@@ -165,18 +165,18 @@ const forwardingDelay = 3 * time.Second
 
 // CanReach reports whether a color can still get traffic. If so, its Pods must stay. This is the
 // case while a Service selects it or has endpoints in it, and until the nodes follow.
-func (t *State) CanReach(color v1alpha2.Color) bool {
+func (t *Services) CanReach(color v1alpha2.Color) bool {
 	return t.in.ColorIsInUse(color) || t.HasJustLeft(color)
 }
 
 // HasJustLeft reports whether traffic left a color so recently that nodes may still send some.
-func (t *State) HasJustLeft(color v1alpha2.Color) bool {
+func (t *Services) HasJustLeft(color v1alpha2.Color) bool {
 	return !t.in.HasPassed(t.forwardsUntil()) && *t.Switch.From == color
 }
 
 // EndOfAbortDelay returns when the Pods of a revision may terminate that has failed at some time. Proxies need the delay to drop
 // these Pods. With an overlap, they begin only at the second switch, so the delay counts from there.
-func (t *State) EndOfAbortDelay(since time.Time) time.Time {
+func (t *Services) EndOfAbortDelay(since time.Time) time.Time {
 	sw := t.Switch
 	hasEndedOverlap := sw != nil && sw.Reason == v1alpha2.SwitchEndOverlap && sw.PatchTime != nil
 	if hasEndedOverlap && sw.PatchTime.After(since) {
@@ -186,7 +186,7 @@ func (t *State) EndOfAbortDelay(since time.Time) time.Time {
 }
 
 // forwardsUntil returns until when nodes may send traffic to the color that the last switch left, or zero.
-func (t *State) forwardsUntil() time.Time {
+func (t *Services) forwardsUntil() time.Time {
 	sw := t.Switch
 	if sw == nil || sw.SettleTime == nil {
 		return time.Time{}

@@ -21,7 +21,7 @@ import (
 //	the observation ends  is deleted by the operator, because the Helm release no longer has it
 
 // manageRemovals tells people and tools which Services they may delete, and deletes those that a tool has left.
-func (t *State) manageRemovals() {
+func (t *Services) manageRemovals() {
 	for i := range t.in.Services {
 		svc := &t.in.Services[i]
 		if svc.Owner != t.in.Release.Name {
@@ -51,7 +51,7 @@ func (t *State) manageRemovals() {
 
 // isDeletable reports whether people may delete a Service without a further role. They may if the approved spec no longer
 // names it, or if it belongs to an in-place or optional workload that has never been promoted.
-func (t *State) isDeletable(svc *world.Service) bool {
+func (t *Services) isDeletable(svc *world.Service) bool {
 	isInSpec := v1alpha2.HasService(t.in.Spec.Written.Services, svc.Name)
 	if t.active != nil && slices.Contains(t.active.RemovedServices, svc.Name) {
 		return svc.Deletable || !isInSpec
@@ -69,7 +69,7 @@ func (t *State) isDeletable(svc *world.Service) bool {
 
 // showsUninstall reports whether a Service selects the first workload that serves traffic. Even in an uninstall, Flux keeps a Service
 // with the marks of package pruning. So these Services get none, and their deletion ends the application.
-func (t *State) showsUninstall(svc *world.Service) bool {
+func (t *Services) showsUninstall(svc *world.Service) bool {
 	first := world.Find(t.in.WorkloadsOf(&t.active.RevisionStatus), func(workload *v1alpha2.Workload) bool {
 		return v1alpha2.ServesTraffic(t.active.Services, workload.Name)
 	})

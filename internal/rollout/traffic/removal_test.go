@@ -10,7 +10,7 @@ import (
 	"github.com/countersign/countersign/internal/rollout/world"
 )
 
-import . "github.com/countersign/countersign/internal/rollout/internal/stagetest"
+import . "github.com/countersign/countersign/internal/rollout/stagetest"
 
 func TestOnlyTheServicesOfTheFirstWorkloadShowAnUninstall(t *testing.T) {
 	p := Stable()

@@ -10,13 +10,13 @@ import (
 	"github.com/countersign/countersign/api/v1alpha2"
 	"github.com/countersign/countersign/internal/approval"
 	"github.com/countersign/countersign/internal/rollout/effect"
-	"github.com/countersign/countersign/internal/rollout/internal/text"
+	"github.com/countersign/countersign/internal/rollout/text"
 	"github.com/countersign/countersign/internal/rollout/world"
 	"github.com/countersign/countersign/internal/text/wording"
 )
 
 // storeBreakGlassUse stores in the status who used break-glass for a switch, and that another user has to review it.
-func (t *State) storeBreakGlassUse(sw *v1alpha2.SwitchStatus, request *approval.BreakGlassRequest) {
+func (t *Services) storeBreakGlassUse(sw *v1alpha2.SwitchStatus, request *approval.BreakGlassRequest) {
 	sw.To.BreakGlassID = request.ID
 	sw.BreakGlass = &v1alpha2.BreakGlassUse{
 		ID:       request.ID,
@@ -38,7 +38,7 @@ func (t *State) storeBreakGlassUse(sw *v1alpha2.SwitchStatus, request *approval.
 		request.Requesters(), wording.ShortDigest(sw.To.Digest), request.Ticket, request.Reason, t.in.PluginCommand("review")))
 }
 
-func (t *State) newPendingReview(digest string, authors []string, request *approval.BreakGlassRequest) v1alpha2.PendingReview {
+func (t *Services) newPendingReview(digest string, authors []string, request *approval.BreakGlassRequest) v1alpha2.PendingReview {
 	return v1alpha2.PendingReview{
 		ID:       request.ID,
 		Digest:   digest,
@@ -52,7 +52,7 @@ func (t *State) newPendingReview(digest string, authors []string, request *appro
 }
 
 // indexOfPendingReview returns the position of a use of break-glass among the pending reviews, or -1.
-func (t *State) indexOfPendingReview(id string) int {
+func (t *Services) indexOfPendingReview(id string) int {
 	return slices.IndexFunc(t.PendingReviews, func(pending v1alpha2.PendingReview) bool { return pending.ID == id })
 }
 
@@ -71,7 +71,7 @@ func currentAuthors(in *world.World, digest string, authors []string) []string {
 }
 
 // inheritPendingReviews gives a new Release the pending reviews of a deleted Release with the same name. Its first status has them.
-func (t *State) inheritPendingReviews() {
+func (t *Services) inheritPendingReviews() {
 	if t.in.Release.HasOwnStatus() {
 		return
 	}
@@ -94,7 +94,7 @@ func withContributors(authors []string, contributors []v1alpha2.Contributor) []s
 
 // RequireReviewOfStart requires a review if break-glass starts code of the candidate in one of these actions. The review
 // is required even if the candidate is aborted before the switch.
-func RequireReviewOfStart(t State, candidate *v1alpha2.CandidateStatus, actions []effect.Action) State {
+func RequireReviewOfStart(t Services, candidate *v1alpha2.CandidateStatus, actions []effect.Action) Services {
 	start := effect.FindVerifyGate(actions)
 	if start == nil || start.BreakGlass == nil {
 		return t
@@ -104,7 +104,7 @@ func RequireReviewOfStart(t State, candidate *v1alpha2.CandidateStatus, actions 
 		return t
 	}
 
-	t.PendingReviews = slices.Clone(t.PendingReviews) // the caller's State must not change
+	t.PendingReviews = slices.Clone(t.PendingReviews) // the caller's copy must not change
 	if i := t.indexOfPendingReview(pending.ID); i >= 0 {
 		t.PendingReviews[i].Started = true
 		return t
@@ -118,7 +118,7 @@ func RequireReviewOfStart(t State, candidate *v1alpha2.CandidateStatus, actions 
 }
 
 // forgetReview removes the review of a canceled switch, unless its use of break-glass has started code, or may have moved traffic.
-func (t *State) forgetReview(use *v1alpha2.BreakGlassUse, mayHaveMoved bool) {
+func (t *Services) forgetReview(use *v1alpha2.BreakGlassUse, mayHaveMoved bool) {
 	i := t.indexOfPendingReview(use.ID)
 	switch {
 	case i < 0:
@@ -132,7 +132,7 @@ func (t *State) forgetReview(use *v1alpha2.BreakGlassUse, mayHaveMoved bool) {
 }
 
 // updatePendingReviews removes reviewed uses of break-glass from the status, and reports overdue reviews.
-func (t *State) updatePendingReviews() {
+func (t *Services) updatePendingReviews() {
 	var stillPending []v1alpha2.PendingReview
 	for _, pending := range t.PendingReviews {
 		pending.Authors = currentAuthors(t.in, pending.Digest, pending.Authors)
@@ -167,7 +167,7 @@ func ReviewOf(in *world.World, pending v1alpha2.PendingReview) *approval.BreakGl
 }
 
 // markReviewed stores the review in the switch and in the history, and reports it.
-func (t *State) markReviewed(pending v1alpha2.PendingReview, review *approval.BreakGlassReview) {
+func (t *Services) markReviewed(pending v1alpha2.PendingReview, review *approval.BreakGlassReview) {
 	mark := func(use *v1alpha2.BreakGlassUse) {
 		if use != nil && use.ID == pending.ID {
 			use.ReviewedBy = review.User

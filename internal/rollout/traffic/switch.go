@@ -14,13 +14,13 @@ import (
 	"github.com/countersign/countersign/api/v1alpha2"
 	"github.com/countersign/countersign/internal/approval"
 	"github.com/countersign/countersign/internal/rollout/effect"
-	"github.com/countersign/countersign/internal/rollout/internal/text"
+	"github.com/countersign/countersign/internal/rollout/text"
 	"github.com/countersign/countersign/internal/rollout/world"
 )
 
 // beginSwitch puts a new switch into the status, where it replaces a switch that is in progress. The operator writes the status
 // before any Service, so that it can resume the switch after a crash.
-func (t *State) beginSwitch(request effect.SwitchRequest) {
+func (t *Services) beginSwitch(request effect.SwitchRequest) {
 	if replaced := t.UnfinishedPromotion(); replaced != nil {
 		if _, some := t.switchedServices(replaced); some {
 			t.addToHistory(replaced) // its revision had traffic
@@ -58,7 +58,7 @@ func (t *State) beginSwitch(request effect.SwitchRequest) {
 
 // nextEpoch returns an epoch that is larger than all earlier ones. A Service can have a larger epoch than the status if
 // the Release was restored from a backup.
-func (t *State) nextEpoch() int64 {
+func (t *Services) nextEpoch() int64 {
 	last := t.epoch
 	for i := range t.in.Services {
 		svc := &t.in.Services[i]
@@ -74,7 +74,7 @@ func (t *State) nextEpoch() int64 {
 //
 // For example, switch 5 goes to green, but Service shop has epoch 5 and selects blue. The API server would deny a patch
 // with epoch 5. So the switch continues with epoch 6, and keeps 5 as its firstEpoch, which its AuditRecord names.
-func (t *State) renumberIfServiceChanged(sw *v1alpha2.SwitchStatus) {
+func (t *Services) renumberIfServiceChanged(sw *v1alpha2.SwitchStatus) {
 	if t.serviceChangedAfter(sw) == nil {
 		return
 	}
@@ -84,14 +84,14 @@ func (t *State) renumberIfServiceChanged(sw *v1alpha2.SwitchStatus) {
 }
 
 // serviceChangedAfter returns a Service that was modified after a switch, or nil.
-func (t *State) serviceChangedAfter(sw *v1alpha2.SwitchStatus) *world.Service {
+func (t *Services) serviceChangedAfter(sw *v1alpha2.SwitchStatus) *world.Service {
 	return world.Find(t.in.Services, func(svc *world.Service) bool {
 		return t.switchAppliesTo(sw, svc) && svc.Epoch >= sw.Epoch && !selectsTarget(svc, sw)
 	})
 }
 
 // shiftTraffic switches the Services that do not select the target yet.
-func (t *State) shiftTraffic(sw *v1alpha2.SwitchStatus, validUntil time.Time) {
+func (t *Services) shiftTraffic(sw *v1alpha2.SwitchStatus, validUntil time.Time) {
 	_, some := t.switchedServices(sw)
 	hasNoServices := len(sw.To.Services) == 0
 	shift := effect.ShiftTraffic{
@@ -135,7 +135,7 @@ func (t *State) shiftTraffic(sw *v1alpha2.SwitchStatus, validUntil time.Time) {
 
 // patchOrder ranks the Services of a switch, so that each has endpoints for as long as Pods of either revision can call it. A Service of an
 // in-place workload mostly gets just the epoch, so it delays no other.
-func (t *State) patchOrder(sw *v1alpha2.SwitchStatus, service string) int {
+func (t *Services) patchOrder(sw *v1alpha2.SwitchStatus, service string) int {
 	const (
 		gainsPods = iota
 		changesColor
@@ -152,7 +152,7 @@ func (t *State) patchOrder(sw *v1alpha2.SwitchStatus, service string) int {
 }
 
 // addServiceToShift adds a Service to the action, with the keys of its manifest that the selector keeps, its slot, and its new ports.
-func (t *State) addServiceToShift(shift *effect.ShiftTraffic, sw *v1alpha2.SwitchStatus, svc *world.Service) {
+func (t *Services) addServiceToShift(shift *effect.ShiftTraffic, sw *v1alpha2.SwitchStatus, svc *world.Service) {
 	shift.Services = append(shift.Services, svc.Seen())
 	if keys := t.manifestKeysAfter(sw, svc); keys != nil {
 		if shift.Keys == nil {
@@ -171,7 +171,7 @@ func (t *State) addServiceToShift(shift *effect.ShiftTraffic, sw *v1alpha2.Switc
 
 // switchAppliesTo reports whether a switch changes a Service. A Service that was added to the spec later
 // changes only if it has joined the active revision.
-func (t *State) switchAppliesTo(sw *v1alpha2.SwitchStatus, svc *world.Service) bool {
+func (t *Services) switchAppliesTo(sw *v1alpha2.SwitchStatus, svc *world.Service) bool {
 	if !t.in.MayWriteSelector(svc) || !t.in.MayRoute(t.active, svc) {
 		return false
 	}

@@ -51,8 +51,8 @@ import (
 	"github.com/countersign/countersign/internal/rollout/world"
 )
 
-// State is the state of the switch in this decision.
-type State struct {
+// Services are the Services of a Release, with the state of their switch in this decision.
+type Services struct {
 	// in is the input of the decision, and out collects what this stage decides.
 	in  *world.World
 	out effect.Output
@@ -81,26 +81,26 @@ type State struct {
 }
 
 // FromStatus returns the state that the status stores.
-func FromStatus(in *world.World) State {
-	t := State{in: in, out: effect.NewOutput(in), active: in.Release.Status.Active}
+func FromStatus(in *world.World) Services {
+	t := Services{in: in, out: effect.NewOutput(in), active: in.Release.Status.Active}
 	t.copyFrom(&in.Release.Status)
 	t.inheritPendingReviews()
 	return t
 }
 
 // Output returns the writes, events and faults that this stage has decided so far.
-func (t *State) Output() effect.Output { return t.out }
+func (t *Services) Output() effect.Output { return t.out }
 
 // FillStatus sets the fields of the status that this stage owns.
-func (t *State) FillStatus(status *v1alpha2.ReleaseStatus) {
+func (t *Services) FillStatus(status *v1alpha2.ReleaseStatus) {
 	status.Switch = t.Switch
 	status.Epoch = t.epoch
 	status.History = t.History
 	status.BreakGlassReviews = t.PendingReviews
 }
 
-// copyFrom is the reverse of FillStatus. The State shares no memory with these fields afterward.
-func (t *State) copyFrom(status *v1alpha2.ReleaseStatus) {
+// copyFrom is the reverse of FillStatus. t shares no memory with these fields afterward.
+func (t *Services) copyFrom(status *v1alpha2.ReleaseStatus) {
 	own := (&v1alpha2.ReleaseStatus{Switch: status.Switch, History: status.History, BreakGlassReviews: status.BreakGlassReviews}).DeepCopy()
 	t.Switch = own.Switch
 	t.epoch = status.Epoch
@@ -109,7 +109,7 @@ func (t *State) copyFrom(status *v1alpha2.ReleaseStatus) {
 }
 
 // Resume finds out how far the switch in the status got, and which uses of break-glass are reviewed.
-func Resume(in *world.World) State {
+func Resume(in *world.World) Services {
 	t := FromStatus(in)
 	t.updateSwitch()
 	t.updatePendingReviews()
@@ -121,19 +121,19 @@ func Resume(in *world.World) State {
 }
 
 // RequestSwitch notes a request, which can be nil. The first request of a decision wins.
-func RequestSwitch(t State, request *effect.SwitchRequest) State {
+func RequestSwitch(t Services, request *effect.SwitchRequest) Services {
 	t.Request = cmp.Or(t.Request, request)
 	return t
 }
 
 // RunSwitch starts the requested switch, if there is one, and continues the one in progress. No other function
 // moves traffic. validUntil is when a promotion expires.
-func RunSwitch(t State, active *v1alpha2.ActiveStatus, validUntil time.Time) State {
+func RunSwitch(t Services, active *v1alpha2.ActiveStatus, validUntil time.Time) Services {
 	if t.Request == nil && t.PatchingSwitch() == nil {
 		return t
 	}
 
-	// The caller's State shares the switch, the history and the reviews with t, and must not change.
+	// The caller's copy shares the switch, the history and the reviews with t, and must not change.
 	var before v1alpha2.ReleaseStatus
 	t.FillStatus(&before)
 	t.copyFrom(&before)
@@ -151,7 +151,7 @@ func RunSwitch(t State, active *v1alpha2.ActiveStatus, validUntil time.Time) Sta
 }
 
 // SwitchInFlight returns the switch in progress, or nil.
-func (t *State) SwitchInFlight() *v1alpha2.SwitchStatus {
+func (t *Services) SwitchInFlight() *v1alpha2.SwitchStatus {
 	if t.Switch.InFlight() {
 		return t.Switch
 	}
@@ -160,7 +160,7 @@ func (t *State) SwitchInFlight() *v1alpha2.SwitchStatus {
 
 // PatchingSwitch returns a switch that has not changed all Services yet, or nil. Candidates do not wait for
 // the endpoints afterwards: without a ready Pod there are no endpoints, and the wait would never end.
-func (t *State) PatchingSwitch() *v1alpha2.SwitchStatus {
+func (t *Services) PatchingSwitch() *v1alpha2.SwitchStatus {
 	if t.Switch.IsPatchingServices() {
 		return t.Switch
 	}
@@ -168,13 +168,13 @@ func (t *State) PatchingSwitch() *v1alpha2.SwitchStatus {
 }
 
 // IsSwitching reports whether traffic moves, or will at the end of this decision.
-func (t *State) IsSwitching() bool { return t.Request != nil || t.PatchingSwitch() != nil }
+func (t *Services) IsSwitching() bool { return t.Request != nil || t.PatchingSwitch() != nil }
 
 // IsSettled reports whether the endpoints have followed the last switch, and no other switch is about to start.
-func (t *State) IsSettled() bool { return t.Request == nil && t.SwitchInFlight() == nil }
+func (t *Services) IsSettled() bool { return t.Request == nil && t.SwitchInFlight() == nil }
 
 // UnfinishedPromotion returns the PatchingSwitch if it is a promotion, or nil.
-func (t *State) UnfinishedPromotion() *v1alpha2.SwitchStatus {
+func (t *Services) UnfinishedPromotion() *v1alpha2.SwitchStatus {
 	if sw := t.PatchingSwitch(); sw != nil && sw.Reason.Promotes() {
 		return sw
 	}
@@ -182,7 +182,7 @@ func (t *State) UnfinishedPromotion() *v1alpha2.SwitchStatus {
 }
 
 // IsRollingBack reports whether a rollback is in progress.
-func (t *State) IsRollingBack() bool {
+func (t *Services) IsRollingBack() bool {
 	sw := t.SwitchInFlight()
 	return sw != nil && sw.Reason == v1alpha2.SwitchRollback
 }

@@ -11,14 +11,14 @@ import (
 	"github.com/countersign/countersign/api/v1alpha2"
 	"github.com/countersign/countersign/internal/approval"
 	"github.com/countersign/countersign/internal/rollout/effect"
-	. "github.com/countersign/countersign/internal/rollout/internal/stagetest"
+	. "github.com/countersign/countersign/internal/rollout/stagetest"
 	"github.com/countersign/countersign/internal/rollout/world"
 	"github.com/countersign/countersign/internal/workload/application"
 	"github.com/countersign/countersign/internal/workload/pruning"
 )
 
 func TestReviewerOfABreakGlass(t *testing.T) {
-	ask := func(p *Case, s *State) any {
+	ask := func(p *Case, s *Services) any {
 		if r := ReviewOf(s.in, p.Status.BreakGlassReviews[0]); r != nil {
 			return r.User
 		}
@@ -37,7 +37,7 @@ func TestReviewerOfABreakGlass(t *testing.T) {
 }
 
 func TestANewReleaseInheritsPendingReviews(t *testing.T) {
-	ask := func(p *Case, _ *State) any { return len(FromStatus(p.World).PendingReviews) }
+	ask := func(p *Case, _ *Services) any { return len(FromStatus(p.World).PendingReviews) }
 	tables.Answer(t, func(p *Case) {
 		p.Status.Phase = ""
 		p.ReviewsOfDeletedRelease = []v1alpha2.PendingReview{{ID: "a"}, {ID: "b"}}
@@ -49,7 +49,7 @@ func TestANewReleaseInheritsPendingReviews(t *testing.T) {
 }
 
 func TestRecordingABreakGlass(t *testing.T) {
-	step := func(p *Case, s *State) { s.storeBreakGlassUse(p.Status.Switch, p.BreakGlass) }
+	step := func(p *Case, s *Services) { s.storeBreakGlassUse(p.Status.Switch, p.BreakGlass) }
 	tables.Step(t, All(WithCandidate, WithBreakGlass, Promoting), step, []Row{
 		{"it needs a review", AsIs, "event BreakGlassUsed, +breakGlassReviews, +switch.breakGlass, switch.message=..., switch.to.breakGlassID=use"},
 	})
@@ -68,7 +68,7 @@ func selectsColor(c v1alpha2.Color) func(*Case) {
 }
 
 func TestTakingOwnership(t *testing.T) {
-	step := func(p *Case, s *State) { s.takeOwnership(p.Status.Adopted) }
+	step := func(p *Case, s *Services) { s.takeOwnership(p.Status.Adopted) }
 	tables.Step(t, NewService, step, []Row{
 		{"no selector", AsIs, "TakeOwnership(shop Unroute)"},
 		{"somebody removed the selector", owned, "TakeOwnership(shop Unroute), epoch=2"},
@@ -109,7 +109,7 @@ func TestTakingOwnership(t *testing.T) {
 }
 
 func TestAllowingTheDeletionOfAService(t *testing.T) {
-	step := func(p *Case, s *State) { s.manageRemovals() }
+	step := func(p *Case, s *Services) { s.manageRemovals() }
 	tables.Step(t, func(p *Case) { p.Status.Active.RemovedServices = []string{"shop"} }, step, []Row{
 		{"its removal was approved", func(p *Case) { p.Release.Spec.Services = nil }, "MarkService(shop Deletable)"},
 		{"it has joined, and the spec names it", AsIs, NoEffect},
@@ -122,7 +122,7 @@ func TestAllowingTheDeletionOfAService(t *testing.T) {
 func patched(p *Case) { p.Status.Switch.PatchTime = MicroAgo(1) }
 
 func TestResumingASwitch(t *testing.T) {
-	ask := func(p *Case, s *State) any {
+	ask := func(p *Case, s *Services) any {
 		s.updateSwitch()
 		if s.CompletedSwitch != nil {
 			return "landed"
@@ -148,7 +148,7 @@ func TestResumingASwitch(t *testing.T) {
 }
 
 func TestShiftingTraffic(t *testing.T) {
-	step := func(p *Case, s *State) { s.shiftTraffic(p.Status.Switch, Noon) }
+	step := func(p *Case, s *Services) { s.shiftTraffic(p.Status.Switch, Noon) }
 	tables.Step(t, All(Promoting, WithAdminService, func(p *Case) { p.Status.Switch.To.Config = SettingsOnly }), step, []Row{
 		{"a promotion", AsIs, "ShiftTraffic(green Config Policies)"},
 		{"a promotion without policies", func(p *Case) { p.Policies = nil }, "ShiftTraffic(green Config Policies)"},
@@ -171,7 +171,7 @@ func TestPromotionCarriesItsPolicies(t *testing.T) {
 }
 
 func TestCancelingABreakGlass(t *testing.T) {
-	ask := func(p *Case, s *State) any {
+	ask := func(p *Case, s *Services) any {
 		s.cancelSwitch(p.Status.Switch)
 		return Says(p.Status.Switch.Message, "interrupted", "rejected")
 	}
@@ -189,7 +189,7 @@ func TestCancelingABreakGlass(t *testing.T) {
 }
 
 func TestRenumberingASwitch(t *testing.T) {
-	step := func(p *Case, s *State) { s.renumberIfServiceChanged(p.Status.Switch) }
+	step := func(p *Case, s *Services) { s.renumberIfServiceChanged(p.Status.Switch) }
 	tables.Step(t, Promoting, step, []Row{
 		{"its epoch is unused", AsIs, NoEffect},
 		{"a Service has used its epoch", func(p *Case) { p.Services[0].Epoch = 2 }, "epoch=3, switch.epoch=3, switch.firstEpoch=2"},
@@ -197,7 +197,7 @@ func TestRenumberingASwitch(t *testing.T) {
 }
 
 func TestWaitingAfterCanceledSwitches(t *testing.T) {
-	ask := func(p *Case, s *State) any { return s.IsBackingOff() }
+	ask := func(p *Case, s *Services) any { return s.IsBackingOff() }
 	tables.Answer(t, All(Canceled, func(p *Case) { p.Status.Switch.Epoch = 4 }), ask, []Row{
 		{"three in a row", AsIs, "true"},
 		{"two in a row", func(p *Case) { p.Status.Active.Epoch = 2 }, "false"},
@@ -208,7 +208,7 @@ func TestWaitingAfterCanceledSwitches(t *testing.T) {
 }
 
 func TestTrafficJustLeftAColor(t *testing.T) {
-	ask := func(p *Case, s *State) any { return s.HasJustLeft(Green) }
+	ask := func(p *Case, s *Services) any { return s.HasJustLeft(Green) }
 	tables.Answer(t, GreenDrains, ask, []Row{
 		{"a second ago", AsIs, "true"},
 		{"the nodes have followed", func(p *Case) { p.Status.Switch.SettleTime = MicroAgo(3) }, "false"},
@@ -220,7 +220,9 @@ func TestTrafficJustLeftAColor(t *testing.T) {
 }
 
 func TestLengthOfAnOverlap(t *testing.T) {
-	ask := func(p *Case, s *State) any { return s.overlapSeconds(effect.SwitchRequest{To: RevisionIn(Green, "2")}) }
+	ask := func(p *Case, s *Services) any {
+		return s.overlapSeconds(effect.SwitchRequest{To: RevisionIn(Green, "2")})
+	}
 	tables.Answer(t, All(WithCandidate, func(p *Case) { p.Status.Active.OverlapSeconds = 20 }), ask, []Row{
 		{"both colors are healthy", AsIs, "20"},
 		{"the first promotion", NoActive, "0"},
@@ -232,7 +234,7 @@ func TestLengthOfAnOverlap(t *testing.T) {
 }
 
 func TestServiceInAnOverlap(t *testing.T) {
-	ask := func(p *Case, s *State) any { return s.ServiceOverlaps(&p.Services[0]) }
+	ask := func(p *Case, s *Services) any { return s.ServiceOverlaps(&p.Services[0]) }
 	tables.Answer(t, All(EndpointsLag, SelectsBoth, func(p *Case) { p.Status.Switch.OverlapSeconds = 20 }), ask, []Row{
 		{"the switch wrote the selector", AsIs, "true"},
 		{"it selects one color", func(p *Case) { p.Services[0].SelectsBothColors = false }, "false"},
@@ -244,7 +246,7 @@ func TestServiceInAnOverlap(t *testing.T) {
 }
 
 // tables builds the stage. It shares its fields with the Case, so that a step can name them.
-var tables = Tables[*State](func(p *Case) *State {
+var tables = Tables[*Services](func(p *Case) *Services {
 	t := FromStatus(p.World)
 	t.Switch, t.active, t.Request = p.Status.Switch, p.Status.Active, p.Move
 	return &t
@@ -252,7 +254,7 @@ var tables = Tables[*State](func(p *Case) *State {
 
 // Questions schedule nothing, so Resume decides again whenever an answer changes with time.
 func TestTimersOfASwitch(t *testing.T) {
-	step := func(p *Case, s *State) { *s = Resume(p.World) }
+	step := func(p *Case, s *Services) { *s = Resume(p.World) }
 	tables.Step(t, AsIs, step, []Row{
 		{"no switch", AsIs, NoEffect},
 		{"nodes still forward", GreenDrains, "wake 2s"},
@@ -277,7 +279,7 @@ func TestPruningAService(t *testing.T) {
 		p.Status.Active.PortHashes = map[string]string{"shop": "p"}
 		p.Services[0].Deletable = false
 	}
-	tables.Step(t, removed, func(_ *Case, s *State) { s.manageRemovals() }, []Row{
+	tables.Step(t, removed, func(_ *Case, s *Services) { s.manageRemovals() }, []Row{
 		{"the chart no longer has it", AsIs, "DeleteService"},
 		{"a rollback can need it", Observed, NoEffect},
 		{"the chart still has it", func(p *Case) { p.Services[0].Presence = pruning.MayRemain }, "MarkService(shop Deletable)"},

@@ -13,12 +13,12 @@ import (
 	"github.com/countersign/countersign/internal/rollout/world"
 )
 
-func (v *State) stateOf(instance *world.Instance, pod *world.Pod) v1alpha2.ContentState {
+func (v *Verifier) stateOf(instance *world.Instance, pod *world.Pod) v1alpha2.ContentState {
 	return v1alpha2.StateOfContent(v.status.PodContent, instance.Slot.Workload, pod.ContentHash)
 }
 
 // record sets the state of some content. Promoted content stays promoted, also if a candidate has it again.
-func (v *State) record(workload, hash string, state v1alpha2.ContentState) {
+func (v *Verifier) record(workload, hash string, state v1alpha2.ContentState) {
 	entry := world.Find(v.status.PodContent, func(c *v1alpha2.PodContent) bool { return c.Workload == workload && c.Hash == hash })
 	switch {
 	case hash == "":
@@ -29,14 +29,14 @@ func (v *State) record(workload, hash string, state v1alpha2.ContentState) {
 	}
 }
 
-func (v *State) recordIfNew(workload, hash string, state v1alpha2.ContentState) {
+func (v *Verifier) recordIfNew(workload, hash string, state v1alpha2.ContentState) {
 	if v1alpha2.StateOfContent(v.status.PodContent, workload, hash) == "" {
 		v.record(workload, hash, state)
 	}
 }
 
 // recordPromotedContent adds what the active revision runs, and the color of the previous one.
-func (v *State) recordPromotedContent() {
+func (v *Verifier) recordPromotedContent() {
 	active := v.status.Active
 	if active == nil {
 		return
@@ -60,7 +60,7 @@ func (v *State) recordPromotedContent() {
 }
 
 // recordApprovedContent revokes all approvals but those of the Pods that the candidate has been permitted to start.
-func (v *State) recordApprovedContent(gateIsClosed bool) {
+func (v *Verifier) recordApprovedContent(gateIsClosed bool) {
 	for i := range v.status.PodContent {
 		if entry := &v.status.PodContent[i]; entry.State == v1alpha2.ContentApproved {
 			entry.State = v1alpha2.ContentRevoked
@@ -84,7 +84,7 @@ func (v *State) recordApprovedContent(gateIsClosed bool) {
 }
 
 // recordAdoptedContent adds the Pods of the Deployments that an earlier Release has left, and that an in-place update will replace.
-func (v *State) recordAdoptedContent() {
+func (v *Verifier) recordAdoptedContent() {
 	for i := range v.in.Instances {
 		if instance := &v.in.Instances[i]; instance.Abandoned || (instance.Digest != "" && v.in.IsFromBackup(instance)) {
 			v.adoptPodsOf(instance)
@@ -93,7 +93,7 @@ func (v *State) recordAdoptedContent() {
 }
 
 // recordRestoredContent continues the ledger of a deleted Release. For a backup, an administrator has vouched for the Pods that serve.
-func (v *State) recordRestoredContent(completed *v1alpha2.SwitchStatus) {
+func (v *Verifier) recordRestoredContent(completed *v1alpha2.SwitchStatus) {
 	if completed.Reason != v1alpha2.SwitchRestore {
 		return
 	}
@@ -107,7 +107,7 @@ func (v *State) recordRestoredContent(completed *v1alpha2.SwitchStatus) {
 	}
 }
 
-func (v *State) adoptPodsOf(instance *world.Instance) {
+func (v *Verifier) adoptPodsOf(instance *world.Instance) {
 	v.recordIfNew(instance.Slot.Workload, instance.RevisionHash, v1alpha2.ContentPromoted)
 	for _, pod := range instance.Pods {
 		v.recordIfNew(instance.Slot.Workload, pod.ContentHash, v1alpha2.ContentPromoted)
@@ -116,7 +116,7 @@ func (v *State) adoptPodsOf(instance *world.Instance) {
 
 // forgetContentWithoutPods drops the entries that no Pod has, and that no Deployment can start again. It runs only with a switch, which
 // writes the status anyway.
-func (v *State) forgetContentWithoutPods() {
+func (v *Verifier) forgetContentWithoutPods() {
 	v.status.PodContent = slices.DeleteFunc(v.status.PodContent, func(content v1alpha2.PodContent) bool {
 		mayRunIt := func(instance *world.Instance) bool {
 			if instance.Slot.Workload != content.Workload || instance.Slot.Kind != v1alpha2.Deployment {

@@ -16,7 +16,7 @@ import (
 // they also notice what the operator has failed to route or to repair. They only report, and so cannot cause an outage.
 
 // findForeignEndpoints reports an object that adds addresses to a Service of the active revision, or is nil. No switch changes that.
-func (v *State) findForeignEndpoints() *effect.Wait {
+func (v *Verifier) findForeignEndpoints() *effect.Wait {
 	active := v.status.Active
 	svc := world.Find(v.in.Services, func(svc *world.Service) bool {
 		return svc.ForeignEndpoints != "" && (active.Routes(svc.Name) || active.Reserves(svc.Name))
@@ -28,7 +28,7 @@ func (v *State) findForeignEndpoints() *effect.Wait {
 }
 
 // findServiceThatLeadsElsewhere reports a name of the active revision that leads to anything but its Pods, or is nil.
-func (v *State) findServiceThatLeadsElsewhere() *effect.Wait {
+func (v *Verifier) findServiceThatLeadsElsewhere() *effect.Wait {
 	active := v.status.Active
 	for i := range v.in.Services {
 		svc := &v.in.Services[i]
@@ -51,7 +51,7 @@ func (v *State) findServiceThatLeadsElsewhere() *effect.Wait {
 }
 
 // findWrongImage reports a serving Pod that has the labels of the active revision, but other images, or is nil.
-func (v *State) findWrongImage() *effect.Wait {
+func (v *Verifier) findWrongImage() *effect.Wait {
 	active := v.status.Active
 	if active == nil || v.activeRevisionIsLost() {
 		return nil

@@ -10,7 +10,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha2"
 	"github.com/countersign/countersign/internal/rollout/effect"
-	. "github.com/countersign/countersign/internal/rollout/internal/stagetest"
+	. "github.com/countersign/countersign/internal/rollout/stagetest"
 	"github.com/countersign/countersign/internal/rollout/world"
 )
 

@@ -41,8 +41,8 @@ import (
 	"github.com/countersign/countersign/internal/workload/servicespec"
 )
 
-// State is the next ledger, with the writes that enforce it.
-type State struct {
+// Verifier computes the next ledger, and the writes that enforce it.
+type Verifier struct {
 	// in is the input of the decision, and out collects what this stage decides.
 	in  *world.World
 	out effect.Output
@@ -59,21 +59,23 @@ type State struct {
 }
 
 // FromStatus returns the state that the status stores.
-func FromStatus(in *world.World) State {
-	v := State{in: in, out: effect.NewOutput(in), terminated: sets.New[string]()}
+func FromStatus(in *world.World) Verifier {
+	v := Verifier{in: in, out: effect.NewOutput(in), terminated: sets.New[string]()}
 	v.status.PodContent = slices.Clone(in.Release.Status.PodContent)
 	return v
 }
 
 // Output returns the writes, events and faults that this stage has decided.
-func (v *State) Output() effect.Output { return v.out }
+func (v *Verifier) Output() effect.Output { return v.out }
 
 // FillStatus sets the fields of the status that this stage owns.
-func (v *State) FillStatus(status *v1alpha2.ReleaseStatus) { status.PodContent = v.status.PodContent }
+func (v *Verifier) FillStatus(status *v1alpha2.ReleaseStatus) {
+	status.PodContent = v.status.PodContent
+}
 
 // Verify updates the ledger, and checks each Pod against it. next has the status of the earlier stages. gateIsClosed is true if
 // the candidate must not run approved code.
-func Verify(in *world.World, services traffic.State, next v1alpha2.ReleaseStatus, gateIsClosed bool) State {
+func Verify(in *world.World, services traffic.Services, next v1alpha2.ReleaseStatus, gateIsClosed bool) Verifier {
 	v := FromStatus(in)
 	next.PodContent = v.status.PodContent
 	v.status = next
@@ -117,7 +119,7 @@ const (
 )
 
 // verifyEndpoints terminates the unapproved Pods behind the Services. If it cannot be sure about a Pod, it only reports it.
-func (v *State) verifyEndpoints() {
+func (v *Verifier) verifyEndpoints() {
 	var services []endpoints.Service
 	for _, svc := range v.ownServices() {
 		services = append(services, endpoints.Service{Name: svc.Name, Selector: svc.Selector, Epoch: svc.Epoch})
@@ -151,7 +153,7 @@ func (v *State) verifyEndpoints() {
 }
 
 // terminateSurvivors terminates the Pods that the operator has stopped through their Deployment, and that are still there.
-func (v *State) terminateSurvivors(instance *world.Instance) {
+func (v *Verifier) terminateSurvivors(instance *world.Instance) {
 	for i := range instance.Pods {
 		pod := &instance.Pods[i]
 		if pod.Ended || wantsPodsOf(instance, pod.ContentHash) {
@@ -176,7 +178,7 @@ func (v *State) terminateSurvivors(instance *world.Instance) {
 
 // shouldHaveBeenReplaced reports whether a Service still selects a Pod with earlier content, although the Pod is neither draining nor
 // waiting for an in-place update. With publishNotReadyAddresses, even a terminating Pod receives new connections.
-func (v *State) shouldHaveBeenReplaced(instance *world.Instance, pod *world.Pod) bool {
+func (v *Verifier) shouldHaveBeenReplaced(instance *world.Instance, pod *world.Pod) bool {
 	active := v.status.Active
 	entry := world.Find(v.status.InPlaceWorkloads, func(entry *v1alpha2.InPlaceStatus) bool { return entry.Name == instance.Slot.Workload })
 	if active == nil || !instance.Slot.IsInPlace() || entry == nil || entry.Written == "" {
@@ -201,7 +203,7 @@ func endOfDrain(pod *world.Pod) time.Time {
 
 // selectorLabels returns the keys by which new Services select a workload that has started early. Until its promotion, such a Service has
 // the team's own selector, so a Pod would remain an endpoint without its routing labels.
-func (v *State) selectorLabels(instance *world.Instance) (keys []string) {
+func (v *Verifier) selectorLabels(instance *world.Instance) (keys []string) {
 	for _, svc := range v.ownServices() {
 		own, ofOperator := servicespec.Split(svc.Selector)
 		if len(ofOperator) == 0 && v.in.NewestBackendOf(svc) == instance.Slot.Backend() {
@@ -216,7 +218,7 @@ func wantsPodsOf(instance *world.Instance, hash string) bool {
 }
 
 // wasRemoved reports whether the active revision is known to lack a workload, and its Deployment has been deleted.
-func (v *State) wasRemoved(instance *world.Instance) bool {
+func (v *Verifier) wasRemoved(instance *world.Instance) bool {
 	if instance.Exists || v.status.Active == nil {
 		return false
 	}
@@ -230,7 +232,7 @@ func (v *State) wasRemoved(instance *world.Instance) bool {
 
 // awaitsFirstDeployment reports whether the operator has yet to create an in-place Deployment. No update would replace the Pods that are
 // already in its slot. Their labels prove nothing, because tenants can change the template of an abandoned Deployment.
-func (v *State) awaitsFirstDeployment(instance *world.Instance) bool {
+func (v *Verifier) awaitsFirstDeployment(instance *world.Instance) bool {
 	isOwnAndTerminating := instance.IsTerminating() && !instance.Abandoned && !instance.Foreign
 	if instance.Exists || isOwnAndTerminating || !instance.Slot.IsInPlace() {
 		return false
@@ -245,12 +247,12 @@ func (v *State) awaitsFirstDeployment(instance *world.Instance) bool {
 	return v.status.Candidate != nil || slices.ContainsFunc(v.status.InPlaceWorkloads, isThisWorkload)
 }
 
-func (v *State) activeRevisionIsLost() bool {
+func (v *Verifier) activeRevisionIsLost() bool {
 	return v.status.Active != nil && v.in.StoredRevision(v.status.Active.Digest) == nil
 }
 
 // terminate also deletes the Pod's ReplicaSet if that would replace the Pod, and owns no Pod that has to stay.
-func (v *State) terminate(instance *world.Instance, pod *world.Pod, graceSeconds int64, why string) {
+func (v *Verifier) terminate(instance *world.Instance, pod *world.Pod, graceSeconds int64, why string) {
 	if v.terminated.Has(pod.Name) {
 		return
 	}
@@ -274,13 +276,13 @@ func (v *State) terminate(instance *world.Instance, pod *world.Pod, graceSeconds
 	v.out.RecordWarningEvent(effect.EventPodDeleted, why+". The operator terminates it")
 }
 
-func (v *State) deleteReplicaSet(pod *world.Pod) {
+func (v *Verifier) deleteReplicaSet(pod *world.Pod) {
 	if pod.ReplicaSet != "" {
 		v.out.Delete(effect.ReplicaSet, pod.ReplicaSet, pod.ReplicaSetUID, "this ReplicaSet has outlived its Deployment")
 	}
 }
 
-func (v *State) ownServices() (services []*world.Service) {
+func (v *Verifier) ownServices() (services []*world.Service) {
 	for i := range v.in.Services {
 		if svc := &v.in.Services[i]; svc.Exists && svc.Owner == v.in.Release.Name {
 			services = append(services, svc)

@@ -15,7 +15,7 @@ import (
 	"github.com/countersign/countersign/internal/rollout/world"
 )
 
-import . "github.com/countersign/countersign/internal/rollout/internal/stagetest"
+import . "github.com/countersign/countersign/internal/rollout/stagetest"
 
 var mail = v1alpha2.Slot{Kind: v1alpha2.Deployment, Workload: "mail"}
 
@@ -55,7 +55,7 @@ func onlyXOutlivesItsDeployment(p *Case) {
 	*p.Instance(mail) = world.Instance{Slot: mail, Pods: p.Instance(mail).Pods[:1]}
 }
 
-func verify(p *Case) State {
+func verify(p *Case) Verifier {
 	services := traffic.FromStatus(p.World)
 	services.CompletedSwitch = p.Landed
 	return Verify(p.World, services, *p.Release.Status.DeepCopy(), false)

@@ -12,7 +12,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha2"
 	"github.com/countersign/countersign/internal/revision/resolved"
-	"github.com/countersign/countersign/internal/rollout/internal/text"
+	"github.com/countersign/countersign/internal/rollout/text"
 )
 
 // Environment is the Deployments that a revision has in one color, with an entry for each of its blue/green workloads. It is empty if

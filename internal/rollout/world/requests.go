@@ -11,7 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 
 	"github.com/countersign/countersign/api/v1alpha2"
-	"github.com/countersign/countersign/internal/rollout/internal/text"
+	"github.com/countersign/countersign/internal/rollout/text"
 	"github.com/countersign/countersign/internal/text/wording"
 )
 
@@ -33,9 +33,9 @@ func (w *World) AnnotationWriter(key string) string {
 	return text.Clip(w.Release.Annotations[key+v1alpha2.RequesterSuffix], 253)
 }
 
-// CommentInSlot returns the comment on a vote. Admission lets only the approver write it.
-func (w *World) CommentInSlot(slot string) string {
-	return text.Clip(w.Release.Annotations[v1alpha2.CommentPrefix+slot], 512)
+// CommentWithSuffix returns the comment on a vote. Admission lets only the approver write it.
+func (w *World) CommentWithSuffix(suffix string) string {
+	return text.Clip(w.Release.Annotations[v1alpha2.CommentPrefix+suffix], 512)
 }
 
 // RequesterOf is the user who requests something for a candidate. The request may name the

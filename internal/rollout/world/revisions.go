@@ -24,8 +24,8 @@ type RevisionObject struct {
 	// Stored is nil unless the status has its digest. Invalid is true if its data does not have that digest.
 	Stored  *revision.Stored
 	Invalid bool
-	// Restored is true if it was restored from a backup.
-	Restored bool
+	// IsFromBackup is true if it was restored from a backup.
+	IsFromBackup bool
 }
 
 // RevisionObject returns the object that has the name for a digest, or nil.

@@ -254,8 +254,8 @@ func (w *World) LastTemplateWrite(instance *Instance) *TemplateWrite {
 
 // SelfTest is the result of the self-test of the approval gate.
 type SelfTest struct {
-	// Intact is true when all guards passed a recent test.
-	Intact bool
+	// Passed is true when all guards passed a recent test.
+	Passed bool
 	// Untested is true when no guard failed, but there is no recent result either.
 	Untested bool
 	// Why the test did not pass, and what to do. Empty if it is.

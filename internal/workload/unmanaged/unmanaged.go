@@ -47,7 +47,7 @@ type Rules struct {
 	DenyRules []v1alpha2.WorkloadRule
 	// PodSecurity is the level that the exceptions have to meet. It is empty if no policy has that action.
 	PodSecurity string
-	// AdoptionUntil is until when all of these policies let Kubernetes replace the Pods that already ran. It can be zero.
+	// GraceUntil is until when all of these policies let Kubernetes replace the Pods that already ran. It can be zero.
 	AdoptionUntil time.Time
 	// reportExceptions are the exceptions of the policies that only report Pods. They count only if no policy has the
 	// action Deny.
@@ -68,7 +68,7 @@ func RulesOf(policies []v1alpha2.ApprovalPolicy, namespace string) (r Rules) {
 		r.Apply = true
 		if others := p.Spec.UnmanagedWorkloads; others.Action == v1alpha2.DenyUnmanaged {
 			r.DenyRules = append(r.DenyRules, v1alpha2.WorkloadRule{Policy: p.Name, Except: others.Except})
-			adoptionEnds = append(adoptionEnds, approval.AdoptionUntil(p, namespace))
+			adoptionEnds = append(adoptionEnds, approval.GraceUntil(p, namespace))
 		} else {
 			r.reportExceptions = append(r.reportExceptions, others.Except...)
 		}

@@ -295,16 +295,16 @@ func TestRoutesMustReachAPort(t *testing.T) {
 		"HTTPRoute":   httpRoute + "{rules: [{backendRefs: [{name: shop, port: 80}]}]}",
 	} {
 		t.Run(name, func(t *testing.T) {
-			intact := readSnapshot(t, service+route)
+			undamaged := readSnapshot(t, service+route)
 			otherPort := readSnapshot(t, service+route, "name: web, port: 80", "name: api, port: 81")
 			expect := func(situation string, twin, ours snapshot, want int) {
 				if findings := judgeRoutes(routesAfter, twin, ours); len(findings) != want {
 					t.Errorf("%s: got %v, want %d findings", situation, findings, want)
 				}
 			}
-			expect("intact", intact, intact, 0)
-			expect("missing port", intact, otherPort, 1)
-			expect("missing Service", intact, readSnapshot(t, route), 1)
+			expect("intact", undamaged, undamaged, 0)
+			expect("missing port", undamaged, otherPort, 1)
+			expect("missing Service", undamaged, readSnapshot(t, route), 1)
 			expect("also broken in the twin", otherPort, otherPort, 0)
 		})
 	}

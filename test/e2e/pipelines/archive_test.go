@@ -26,7 +26,7 @@ func auditCommand(t *testing.T, subcommand, archive, head string, args ...string
 	return pluginCommand(t, archive, append([]string{"audit", subcommand, archive, "--head", head}, args...)...)
 }
 
-func testIntactArchive(t *testing.T, archive, head string) {
+func testUnmodifiedArchive(t *testing.T, archive, head string) {
 	for _, command := range []framework.Command{
 		auditCommand(t, "list", archive, head),
 		auditCommand(t, "list", archive, head, "--kind", "emergencies"),
@@ -117,13 +117,13 @@ func forgeApproval(t *testing.T, r *record.Record) {
 	public, private, err := ed25519.GenerateKey(nil)
 	framework.Must(t, err)
 	evidence := r.Switch.Evidence
-	seat := &evidence.Seats[0]
-	seat.User = "erin@example.com"
+	counted := &evidence.Approvals[0]
+	counted.User = "erin@example.com"
 	envelope, err := receipt.NewSigner(private).Sign(t.Context(), receipt.Vote, receipt.Statement{
-		Cluster: r.Cluster, Namespace: r.Release.Namespace, Name: r.Release.Name, UID: r.Release.UID, Slot: "erin",
-		Digest: r.Switch.To, Decision: receipt.Approve, User: seat.User, At: seat.Time, Nonce: "forged",
+		Cluster: r.Cluster, Namespace: r.Release.Namespace, Name: r.Release.Name, UID: r.Release.UID, Suffix: "erin",
+		Digest: r.Switch.To, Decision: receipt.Approve, User: counted.User, At: counted.Time, Nonce: "forged",
 	})
 	framework.Must(t, err)
-	seat.Receipt = receipt.Format(seat.User, r.Switch.To, envelope)
+	counted.Receipt = receipt.Format(counted.User, r.Switch.To, envelope)
 	evidence.Keys = append(evidence.Keys, receipt.NewKey(public, "a", time.Now()))
 }

@@ -84,7 +84,7 @@ func TestAuditTrail(t *testing.T) {
 	framework.ExecWithoutCluster(t, export)
 	s3.Stop()
 
-	t.Run("intact", func(t *testing.T) { testIntactArchive(t, archive, head) })
+	t.Run("intact", func(t *testing.T) { testUnmodifiedArchive(t, archive, head) })
 	t.Run("tampered", func(t *testing.T) { testTamperedArchives(t, archive, head) })
 }
 

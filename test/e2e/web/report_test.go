@@ -48,7 +48,7 @@ func TestReportOfAYear(t *testing.T) {
 		for j, usual := range []time.Duration{time.Hour, 30 * time.Minute, 6 * time.Hour} {
 			wait := about(usual)
 			if i < 200 || i%3 != 0 { // later, code reviews are enough for some versions
-				e.Seats = append(e.Seats, record.Seat{Rule: "prod/" + policy.Rules[j].Name, Time: e.GateTime.Add(wait)})
+				e.Approvals = append(e.Approvals, record.Approval{Rule: "prod/" + policy.Rules[j].Name, Time: e.GateTime.Add(wait)})
 				longest = max(longest, wait)
 			}
 		}

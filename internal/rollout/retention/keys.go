@@ -13,16 +13,16 @@ import (
 	"github.com/countersign/countersign/internal/rollout/effect"
 )
 
-// When this many slots are taken, the operator frees those without an effect. A quarter of the slots
+// When this many keys are taken, the operator frees those without an effect. A quarter of the keys
 // is still free then, so that people can vote meanwhile.
 const (
-	voteSlots       = 24
-	breakGlassSlots = 6
+	voteKeys       = 24
+	breakGlassKeys = 6
 )
 
-// freeSlotsIfScarce frees slots when few are left. Until then, withdrawn votes and votes on earlier revisions
+// freeKeysIfScarce frees keys when few are left. Until then, withdrawn votes and votes on earlier revisions
 // stay, so that people can look them up. breakGlass is the valid break-glass request, or nil.
-func (u *State) freeSlotsIfScarce(status *v1alpha2.ReleaseStatus, breakGlass *approval.BreakGlassRequest) {
+func (u *Planner) freeKeysIfScarce(status *v1alpha2.ReleaseStatus, breakGlass *approval.BreakGlassRequest) {
 	if u.traffic.IsSwitching() {
 		return
 	}
@@ -31,23 +31,23 @@ func (u *State) freeSlotsIfScarce(status *v1alpha2.ReleaseStatus, breakGlass *ap
 		reviewIDs = append(reviewIDs, breakGlass.ID)
 	}
 
-	votes := u.annotationsToRemove(v1alpha2.ReceiptPrefix, voteSlots, approval.VoteDigests(status),
+	votes := u.annotationsToRemove(v1alpha2.ReceiptPrefix, voteKeys, approval.VoteDigests(status),
 		v1alpha2.VotePrefix, v1alpha2.CommentPrefix)
-	requests := u.annotationsToRemove(v1alpha2.BreakGlassReceiptPrefix, breakGlassSlots, approval.BreakGlassDigests(status),
+	requests := u.annotationsToRemove(v1alpha2.BreakGlassReceiptPrefix, breakGlassKeys, approval.BreakGlassDigests(status),
 		v1alpha2.BreakGlassPrefix)
-	reviews := u.annotationsToRemove(v1alpha2.ReviewReceiptPrefix, breakGlassSlots, reviewIDs, v1alpha2.ReviewPrefix)
+	reviews := u.annotationsToRemove(v1alpha2.ReviewReceiptPrefix, breakGlassKeys, reviewIDs, v1alpha2.ReviewPrefix)
 	if keys := slices.Concat(votes, requests, reviews); len(keys) > 0 {
 		u.out.Do(effect.RemoveAnnotations{Annotations: keys})
 	}
 }
 
-// annotationsToRemove returns the annotations of the slots without an effect, if at least limit slots are taken. Each slot has a
+// annotationsToRemove returns the annotations of the keys without an effect, if at least limit keys are taken. Each key has a
 // receipt under receiptPrefix, and can have an annotation under each of otherPrefixes. inUse has the digests or IDs that still matter.
-func (u *State) annotationsToRemove(receiptPrefix string, limit int, inUse []string, otherPrefixes ...string) (keys []string) {
+func (u *Planner) annotationsToRemove(receiptPrefix string, limit int, inUse []string, otherPrefixes ...string) (keys []string) {
 	annotations := u.in.Release.Annotations
 	taken := 0
 	for _, key := range slices.Sorted(maps.Keys(annotations)) {
-		slot, isReceipt := strings.CutPrefix(key, receiptPrefix)
+		suffix, isReceipt := strings.CutPrefix(key, receiptPrefix)
 		if !isReceipt {
 			continue
 		}
@@ -57,8 +57,8 @@ func (u *State) annotationsToRemove(receiptPrefix string, limit int, inUse []str
 		}
 		keys = append(keys, key)
 		for _, prefix := range otherPrefixes {
-			if _, exists := annotations[prefix+slot]; exists {
-				keys = append(keys, prefix+slot)
+			if _, exists := annotations[prefix+suffix]; exists {
+				keys = append(keys, prefix+suffix)
 			}
 		}
 	}

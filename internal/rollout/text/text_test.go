@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/countersign/countersign/internal/rollout/effect"
-	"github.com/countersign/countersign/internal/rollout/internal/text"
+	"github.com/countersign/countersign/internal/rollout/text"
 )
 
 // TestOneLine checks that a name cannot add a line to a message.

@@ -16,12 +16,12 @@ import (
 	"github.com/countersign/countersign/internal/rollout/effect"
 )
 
-// place gives free room to waiting Pods, as the scheduler does. It takes no room away.
+// place gives free capacity to waiting Pods, as the scheduler does. It takes no capacity away.
 func (w *model) place() {
-	if w.room == 0 {
+	if w.capacity == 0 {
 		return
 	}
-	free := w.room
+	free := w.capacity
 	for _, m := range w.colors {
 		m.placed = min(m.placed, m.replicas)
 		free -= m.placed
@@ -33,7 +33,7 @@ func (w *model) place() {
 	}
 }
 
-func roomFor(n int32) func(*model) { return func(w *model) { w.room = n } }
+func capacityFor(n int32) func(*model) { return func(w *model) { w.capacity = n } }
 
 // wantsWarning checks that a warning has all parts. Without parts, it checks that there is none.
 func (w *model) wantsWarning(parts ...string) {
@@ -46,9 +46,9 @@ func (w *model) wantsWarning(parts ...string) {
 	}
 }
 
-// crowded returns a Release with 3 active Pods in green, and a candidate with 3 in blue. No further Pod has room.
+// crowded returns a Release with 3 active Pods in green, and a candidate with 3 in blue. No further Pod has capacity.
 func crowded(t *testing.T) *model {
-	w := secondObserved(t, roomFor(6))
+	w := secondObserved(t, capacityFor(6))
 	w.pass(600 * time.Second)
 	w.edit("v3")
 	w.run()
@@ -76,7 +76,7 @@ func TestTheActiveColorComesFirst(t *testing.T) {
 		"a candidate that cannot help gets its Pods back, and keeps its votes": func(t *testing.T) {
 			w := crowded(t)
 			digest := w.rel.Status.Candidate.Digest
-			w.colors[green].placed, w.room = 2, 2 // a node is gone, and no other one fits
+			w.colors[green].placed, w.capacity = 2, 2 // a node is gone, and no other one fits
 			w.run()
 			w.pass(10 * time.Second)
 			w.wantsReplicas(blue, 2)
@@ -93,20 +93,20 @@ func TestTheActiveColorComesFirst(t *testing.T) {
 			if c := w.rel.Status.Candidate; c.Digest != digest || c.Halted != nil {
 				t.Errorf("the candidate is %+v", c)
 			}
-			w.colors[green].placed, w.room = 1, 1 // the shortage becomes worse
+			w.colors[green].placed, w.capacity = 1, 1 // the shortage becomes worse
 			w.run()
 			w.pass(10 * time.Second)
 			w.wantsReplicas(blue, 0)
 		},
 		"I3 the rollback target keeps a Pod during the observation": func(t *testing.T) {
-			w := secondObserved(t, roomFor(6))
+			w := secondObserved(t, capacityFor(6))
 			w.scaleTo(9)
 			w.pass(100 * time.Second)
 			w.wantsReplicas(blue, 1)
 		},
 		"I3 the rollback target makes room for active Pods that have none, because that causes no rollback": func(t *testing.T) {
-			w := secondObserved(t, roomFor(6))
-			w.colors[green].placed, w.room = 0, 3
+			w := secondObserved(t, capacityFor(6))
+			w.colors[green].placed, w.capacity = 0, 3
 			w.run()
 			w.pass(100 * time.Second)
 			w.wantsReplicas(blue, 1)
@@ -116,7 +116,7 @@ func TestTheActiveColorComesFirst(t *testing.T) {
 
 func TestWarnings(t *testing.T) {
 	exclusive := func(w *model) {
-		w.room, w.named = 3, func(image string) corev1.PodTemplateSpec {
+		w.capacity, w.named = 3, func(image string) corev1.PodTemplateSpec {
 			t := template(image)
 			t.Spec.Containers[0].Ports[0].HostPort = 80
 			t.Spec.Volumes = []corev1.Volume{{Name: "data", VolumeSource: corev1.VolumeSource{PersistentVolumeClaim: &corev1.PersistentVolumeClaimVolumeSource{ClaimName: "orders"}}}}

@@ -13,9 +13,9 @@ import (
 	"github.com/countersign/countersign/api/v1alpha2"
 )
 
-func TestAnAdoptionNeedsAllPoliciesThatRefuse(t *testing.T) {
+func TestAGracePeriodNeedsAllPoliciesThatRefuse(t *testing.T) {
 	early := time.Date(2027, 1, 1, 0, 0, 0, 0, time.UTC)
-	policies := []Policy{{}, {DenyUnknownAuthor: true, AdoptionUntil: early.Add(time.Hour)}, {DenyUnknownAuthor: true, AdoptionUntil: early}}
+	policies := []Policy{{}, {DenyUnknownAuthor: true, GraceUntil: early.Add(time.Hour)}, {DenyUnknownAuthor: true, GraceUntil: early}}
 	if got := EndOfGracePeriod(policies); !got.Equal(early) {
 		t.Errorf("the adoption ends at %s, want %s", got, early)
 	}
@@ -24,8 +24,8 @@ func TestAnAdoptionNeedsAllPoliciesThatRefuse(t *testing.T) {
 	}
 }
 
-func TestAnAdoptionExcusesOnlyOldChanges(t *testing.T) {
-	policy := Policy{DenyUnknownAuthor: true, AdoptionUntil: time.Now()}
+func TestAGracePeriodExcusesOnlyOldChanges(t *testing.T) {
+	policy := Policy{DenyUnknownAuthor: true, GraceUntil: time.Now()}
 	for name, c := range map[string]struct {
 		change func(*Subject)
 		want   bool
@@ -46,17 +46,17 @@ func TestAnAdoptionExcusesOnlyOldChanges(t *testing.T) {
 	}
 }
 
-func TestAdoptionProblems(t *testing.T) {
+func TestGracePeriodProblems(t *testing.T) {
 	now := time.Now()
 	policy := &v1alpha2.ApprovalPolicy{Spec: v1alpha2.ApprovalPolicySpec{
 		Namespaces: []string{"prod-*"},
 		Adoptions: []v1alpha2.Adoption{
-			{Namespace: "prod-shop", Until: metav1.NewTime(now.Add(maxAdoption))},
-			{Namespace: "prod-cart", Until: metav1.NewTime(now.Add(maxAdoption + time.Second))},
+			{Namespace: "prod-shop", Until: metav1.NewTime(now.Add(maxGracePeriod))},
+			{Namespace: "prod-cart", Until: metav1.NewTime(now.Add(maxGracePeriod + time.Second))},
 			{Namespace: "staging"},
 		},
 	}}
-	got := AdoptionProblems(policy, now)
+	got := GracePeriodProblems(policy, now)
 	if len(got) != 2 || !strings.Contains(got[0], "prod-cart].until") || !strings.Contains(got[1], "staging] has no effect") {
 		t.Errorf("the problems are %q", got)
 	}

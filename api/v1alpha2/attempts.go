@@ -3,10 +3,10 @@
 
 package v1alpha2
 
-// Setback is a rollback, a veto or a failed test of a revision. Approvers see it if a candidate repeats that revision's changes.
-type Setback struct {
+// FailedAttempt is a rollback, a veto or a failed test of a revision. Approvers see it if a candidate repeats that revision's changes.
+type FailedAttempt struct {
 	// kind is Rollback, Veto, AuthorVeto, CheckFailure or JobFailure.
-	Kind SetbackKind `json:"kind"`
+	Kind AttemptKind `json:"kind"`
 	// by names the user, the check or the pre-promotion Job that stopped the revision. For a rollback, it is unset unless
 	// a user requested it with the annotation.
 	// +optional
@@ -34,20 +34,20 @@ type Setback struct {
 	RepeatedImage string `json:"repeatedImage,omitempty"`
 }
 
-// SetbackKind is what stopped a revision.
-type SetbackKind string
+// AttemptKind is what stopped a revision.
+type AttemptKind string
 
-// Values of SetbackKind.
+// Values of AttemptKind.
 const (
-	SetbackRollback     SetbackKind = "Rollback"
-	SetbackVeto         SetbackKind = "Veto"
-	SetbackAuthorVeto   SetbackKind = "AuthorVeto"
-	SetbackCheckFailure SetbackKind = "CheckFailure"
-	SetbackJobFailure   SetbackKind = "JobFailure"
+	AttemptRolledBack     AttemptKind = "Rollback"
+	AttemptVetoed         AttemptKind = "Veto"
+	AttemptVetoedByAuthor AttemptKind = "AuthorVeto"
+	AttemptFailedCheck    AttemptKind = "CheckFailure"
+	AttemptFailedJob      AttemptKind = "JobFailure"
 )
 
-// IsVetoOf reports whether the setback is a user's veto of a revision.
-func (s Setback) IsVetoOf(user, revisionHash string) bool {
-	isVeto := s.Kind == SetbackVeto || s.Kind == SetbackAuthorVeto
+// IsVetoOf reports whether the attempt is a user's veto of a revision.
+func (s FailedAttempt) IsVetoOf(user, revisionHash string) bool {
+	isVeto := s.Kind == AttemptVetoed || s.Kind == AttemptVetoedByAuthor
 	return isVeto && s.By == user && s.RevisionHash == revisionHash
 }

@@ -70,7 +70,7 @@ func AdoptedByTag(p *Case) {
 func PortChanged(p *Case) { p.Services[0].Ports = []corev1.ServicePort{{Port: 81}} }
 
 func Vetoed(p *Case) {
-	p.Votes = []approval.Vote{{Slot: "bob", User: "bob", Decision: approval.Reject, Digest: p.Status.Candidate.Digest, At: Noon}}
+	p.Votes = []approval.Vote{{Suffix: "bob", User: "bob", Decision: approval.Reject, Digest: p.Status.Candidate.Digest, At: Noon}}
 }
 
 func PreviewSized(p *Case) {
@@ -96,7 +96,7 @@ func JobNotSeen(p *Case) { p.PrePromotion[0].Job.UID = "" }
 func JobNotRecorded(p *Case) { p.PrePromotion[0].Job = nil }
 
 func Approved(p *Case) {
-	p.Verdict = approval.Verdict{Outcome: approval.Approved, Seats: []approval.Seat{{User: "bob"}}, ValidUntil: Noon.Add(time.Minute)}
+	p.Verdict = approval.Verdict{Outcome: approval.Approved, Approvals: []approval.Approval{{User: "bob"}}, ValidUntil: Noon.Add(time.Minute)}
 }
 
 func WithBreakGlass(p *Case) {
@@ -105,8 +105,8 @@ func WithBreakGlass(p *Case) {
 
 func IgnoredIn(slots string) func(*Case) {
 	return func(p *Case) {
-		for slot := range strings.FieldsSeq(slots) {
-			p.Ignored = append(p.Ignored, effect.IgnoredRequest{Slot: slot, Why: "old"})
+		for suffix := range strings.FieldsSeq(slots) {
+			p.Ignored = append(p.Ignored, effect.IgnoredRequest{Suffix: suffix, Why: "old"})
 		}
 	}
 }
@@ -195,7 +195,7 @@ func Stable() *Case {
 		Routing:  world.Routing{Services: []world.Service{BlueService("shop")}},
 		Protection: world.Protection{
 			Namespace: world.NamespaceInspection{Passed: true},
-			SelfTest:  world.SelfTest{Intact: true},
+			SelfTest:  world.SelfTest{Passed: true},
 		},
 		Permission: world.Permission{
 			Authors: world.Authors{Known: true},

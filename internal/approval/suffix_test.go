@@ -10,7 +10,7 @@ import (
 	"github.com/countersign/countersign/internal/approval"
 )
 
-func TestSlot(t *testing.T) {
+func TestSuggestSuffix(t *testing.T) {
 	for _, row := range []struct{ user, taken, want string }{
 		{"alice@example.com", "", "alice"},
 		{"alice@example.com", "alice", "alice-example.com"},
@@ -18,7 +18,7 @@ func TestSlot(t *testing.T) {
 		{"-.-", "", "my-name"},
 		{strings.Repeat("a", 62) + "-b", "", strings.Repeat("a", 62)},
 	} {
-		if got := approval.SuggestSlot(row.user, func(slot string) bool { return slot == row.taken }); got != row.want {
+		if got := approval.SuggestSuffix(row.user, func(suffix string) bool { return suffix == row.taken }); got != row.want {
 			t.Errorf("slot of %s when %q is taken: %q, want %q", row.user, row.taken, got, row.want)
 		}
 	}

@@ -14,10 +14,10 @@ import (
 	"github.com/countersign/countersign/internal/rollout/effect"
 	"github.com/countersign/countersign/internal/rollout/health"
 	"github.com/countersign/countersign/internal/rollout/inplace"
-	"github.com/countersign/countersign/internal/rollout/internal/stagetest"
 	"github.com/countersign/countersign/internal/rollout/observation"
 	"github.com/countersign/countersign/internal/rollout/promoted"
 	"github.com/countersign/countersign/internal/rollout/rollback"
+	"github.com/countersign/countersign/internal/rollout/stagetest"
 	"github.com/countersign/countersign/internal/rollout/traffic"
 	"github.com/countersign/countersign/internal/rollout/world"
 )
@@ -27,9 +27,9 @@ type Stages struct {
 	promoted.Revisions
 	In            *world.World
 	Out           effect.Output
-	Traffic       traffic.State
-	InPlace       inplace.State
-	Adoption      adoption.State
+	Traffic       traffic.Services
+	InPlace       inplace.Workloads
+	Adoption      adoption.Deployments
 	Observed      observation.Result
 	RollingBack   rollback.Progress
 	SwitchRequest *effect.SwitchRequest
@@ -81,7 +81,7 @@ func (s *Stages) Observe() {
 }
 
 // Candidate returns the candidate in the status.
-func (s *Stages) Candidate() candidate.State {
+func (s *Stages) Candidate() candidate.Candidate {
 	return candidate.FromStatus(s.In, s.Traffic, s.Revisions)
 }
 

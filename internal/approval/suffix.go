@@ -1,0 +1,36 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package approval
+
+import "strings"
+
+// maxSuffixLength is the longest suffix that Kubernetes accepts, because it is the name part of an annotation
+// key.
+const maxSuffixLength = 63
+
+// anySuffix is a placeholder for users whose name gives no free suffix.
+const anySuffix = "my-name"
+
+// SuggestSuffix suggests a free suffix for a user's first vote, based on their name. The suffix never proves who
+// voted.
+func SuggestSuffix(user string, taken func(suffix string) bool) string {
+	name, _, _ := strings.Cut(user, "@")
+	for _, candidate := range []string{name, user} {
+		suffix := strings.Trim(strings.Map(suffixCharacter, candidate), "-_.")
+		suffix = strings.TrimRight(suffix[:min(len(suffix), maxSuffixLength)], "-_.")
+		if suffix != "" && !taken(suffix) {
+			return suffix
+		}
+	}
+	return anySuffix
+}
+
+func suffixCharacter(c rune) rune {
+	isLetter := (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z')
+	isDigit := c >= '0' && c <= '9'
+	if isLetter || isDigit || c == '.' || c == '_' {
+		return c
+	}
+	return '-'
+}
