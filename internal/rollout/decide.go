@@ -117,7 +117,7 @@ func syncColors(
 			RollbackIsRequested: rollingBack.IsRequested,
 			CandidateIsWaiting:  results.Candidate.MayChangeIdleColor(),
 		}
-		revisions = standby.RetireIfDue(in, out, revisions, services).Clone()
+		revisions = standby.RetireIfDue(in, out, revisions, services).Clone() // An expired standby makes no claim.
 		results.Candidate.Adoption = standby.TerminateAdoptedPods(in, out, revisions, services, facts, results.Candidate.Adoption)
 		claims = slices.Concat(rollingBack.Claims, candidate.Claims(results.Candidate, services))
 		if revisions.Active != nil {

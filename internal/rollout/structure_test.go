@@ -25,7 +25,7 @@ func declarations(t *testing.T, packages ...string) map[string]ast.Node {
 	all := map[string]ast.Node{}
 	for _, file := range append(files, "decide.go") {
 		pkg := filepath.Dir(file)
-		if strings.HasSuffix(file, "_test.go") || (len(packages) > 0 && !slices.Contains(packages, pkg)) {
+		if strings.HasSuffix(file, "_test.go") || pkg == "stagetest" || (len(packages) > 0 && !slices.Contains(packages, pkg)) {
 			continue
 		}
 		tree, err := parser.ParseFile(token.NewFileSet(), file, nil, 0)

@@ -582,6 +582,20 @@ func TestAnInPlaceWorkloadBecomesBlueGreen(t *testing.T) {
 			w.wantsBackend("api", "api", "")
 			w.wantsServing(blue, "shop")
 		},
+		"I15 a fix starts if those Pods never become ready": func(t *testing.T) {
+			w := promoted(t)
+			w.pass(time.Minute)
+			w.parts.ails["v1"] = startsSlowly
+			w.colors[green].missing = 3
+			w.run()
+			w.edit("v3")
+			w.pass(11 * time.Minute)
+			w.wantsStalled(v1alpha2.ReasonRollbackImpossible, "Deployment api-active")
+			w.pass(2 * time.Minute)
+			if active := w.rel.Status.Active; active.Failed == "" || w.rel.Status.Candidate.Digest == "" {
+				t.Errorf("the active revision has failed with %q, and the candidate is %+v", active.Failed, w.rel.Status.Candidate)
+			}
+		},
 		"it does not wait if the Service has no Pod to lose": func(t *testing.T) {
 			w := promoted(t)
 			w.pass(time.Minute)

@@ -14,6 +14,10 @@
 //	AdoptedCopy     adoption.ClaimCopy      before the first promotion                   its replicas, or 0 until the approval
 //	Idle            candidate.Claims        otherwise, such as while a candidate waits   as many as it has
 //
+// The Standby expires scaleDownDelaySeconds after the observation (standby.RetireIfDue), and its Pods are then Draining. After the
+// observation, it also yields to a candidate that is ready to write its templates. Until then, that candidate waits
+// (promoted.KeepsStandby).
+//
 // While active Pods lack capacity, promoted.TrackShortage also limits the Standby, and makes a candidate drain to that limit.
 package colors
 

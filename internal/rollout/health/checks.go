@@ -21,7 +21,7 @@ type Check struct {
 	Tested *world.Instance
 	// IgnoresConnection is true if it also passes when it cannot connect.
 	IgnoresConnection bool
-	// IsFresh is true if it only runs since the active revision fails.
+	// IsFresh is true if it was started after the active revision had failed.
 	IsFresh bool
 }
 
@@ -68,6 +68,9 @@ func (a *assessor) compareConnections(check Check, ofOtherRevision []Check) (isF
 		}
 		isSteady := a.expireAt(other.Result.At.Add(round))
 		if !isSteady || other.Result.State == v1alpha2.CheckRunning {
+			// The cause is open, so this is neither a recovery nor a reason to prefer this revision.
+			a.AwaitsResults = true
+			a.AwaitsProbe = a.AwaitsProbe || !isSteady
 			return false
 		}
 		isFaultOfPod = true

@@ -9,6 +9,7 @@
 //	verdict := health.Decide(in, status, active, previous)
 //
 // Assess applies the rules a to d of docs/concepts/rollback-policy.md, and Decide the rules e to g.
+// Only the faults of a Pod count, and caches.Faults reports none for a Pod that is disrupted or on a lost node.
 // Package rollback carries out the verdict, by rule h.
 package health
 

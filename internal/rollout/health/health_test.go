@@ -206,6 +206,13 @@ func TestPolicy(t *testing.T) {
 			probeFails(2, 10, forever), func(m *moment, _ *Revision) { m.status.Irreversible = true },
 		}},
 		{"g: the previous failed first", "stays, unobserved 400", []event{ofPrevious(answersWrongly(10, forever)), probeFails(2, 200, forever)}},
+		{"g: it refuses connections, and the active check has a new result", "stays, unobserved 400", []event{
+			ofPrevious(checkFails(world.Refused, 10, forever)), answersWrongly(200, forever), func(m *moment, r *Revision) {
+				if m.second >= 200 {
+					r.Checks[0].Result.At = at(200)
+				}
+			},
+		}},
 		{"g: but only partly", "rollback at 200", []event{ofPrevious(probeFails(1, 10, forever)), probeFails(2, 200, forever)}},
 		{"g: it fails totally", "stays, unobserved 590", []event{ofPrevious(probeFails(2, 10, forever)), probeFails(1, 10, forever)}},
 		{"g: it is cold", "rollback at 25", []event{ofPrevious(pods(2, 0, forever, world.Pod{})), probeFails(1, 10, forever)}},

@@ -161,9 +161,6 @@ func recordFailure(in *world.World, out *effect.Output, r promoted.Revisions, ve
 	r = r.Clone()
 	r.Active.ObservedSeconds = 0
 	r.Active.ObservedTime = nil
-	if verdict.Action == health.RollBack && r.Target(in).Readiness == promoted.Warm {
-		return r
-	}
 	r.Active.FailureTime = cmp.Or(r.Active.FailureTime, in.TimestampPtr())
 
 	// If people apply a revision after the failure of an irreversible one, they have decided to roll forward. A revision from before the

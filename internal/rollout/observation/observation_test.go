@@ -5,9 +5,11 @@ package observation_test
 
 import (
 	"fmt"
+	"slices"
 	"testing"
 	"time"
 
+	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/util/intstr"
 
 	"github.com/countersign/countersign/api/v1alpha2"
@@ -27,12 +29,12 @@ func TestObservingTheActiveRevision(t *testing.T) {
 		{"an irreversible revision passes", Irreversible, "event ReleaseFinished, active.completionTime=now, active.observedTime=now"},
 		{"it has recovered", func(p *Case) { p.Status.Active.FailureTime = Ago(5) },
 			"event ReleaseFinished, active.completionTime=now, -active.failureTime, active.observedTime=now"},
-		{"a check fails", LiveCheck(v1alpha2.CheckFailed), "switch Rollback green, check live, event RollbackStarted, -active.observedSeconds, +checks"},
-		{"no ready Pod", BlueDown, "switch Rollback green, event RollbackStarted, -active.observedSeconds, active.unreadyTime=now"},
+		{"a check fails", LiveCheck(v1alpha2.CheckFailed), "switch Rollback green, check live, event RollbackStarted, active.failureTime=now, -active.observedSeconds, +checks"},
+		{"no ready Pod", BlueDown, "switch Rollback green, event RollbackStarted, active.failureTime=now, -active.observedSeconds, active.unreadyTime=now"},
 		{"an irreversible revision fails", All(BlueDown, Irreversible), "alarm Irreversible, active.failureTime=now, -active.observedSeconds, active.unreadyTime=now"},
 		{"a failure keeps its time", All(BlueDown, Irreversible, func(p *Case) { p.Status.Active.FailureTime = Ago(5) }),
 			"alarm Irreversible, -active.observedSeconds, active.unreadyTime=now"},
-		{"it fails during a repair", All(BlueDown, Promoting, AsRepair), "switch Rollback green, event RollbackStarted, -active.observedSeconds, active.unreadyTime=now"},
+		{"it fails during a repair", All(BlueDown, Promoting, AsRepair), "switch Rollback green, event RollbackStarted, active.failureTime=now, -active.observedSeconds, active.unreadyTime=now"},
 		{"it fails during a rollback", All(BlueDown, Promoting, AsRollback), NoEffect},
 		{"it fails during a promotion", All(BlueDown, Promoting), NoEffect},
 		{"it fails after the observation", All(BlueDown, func(p *Case) { p.Status.Active.CompletionTime = Ago(1) }), NoEffect},
@@ -211,5 +213,24 @@ func TestCheckingAWorker(t *testing.T) {
 		if got := fmt.Sprint(s.Out.CheckRuns[0].Targets, s.SwitchRequest != nil); got != row.Want {
 			t.Errorf("%s: the targets and the rollback are %s, want %s", row.Name, got, row.Want)
 		}
+	}
+}
+
+func TestEachContainerOfThePreviousRevisionIsProbed(t *testing.T) {
+	p := Stable()
+	All(WithPrevious, Observed)(p)
+	for i, name := range []string{"proxy", "app"} {
+		probe := &corev1.Probe{ProbeHandler: corev1.ProbeHandler{HTTPGet: &corev1.HTTPGetAction{Port: intstr.FromInt(8080 + i)}}}
+		p.Green.Template.Spec.Containers = append(p.Green.Template.Spec.Containers, corev1.Container{Name: name, ReadinessProbe: probe})
+	}
+	p.Green.Pods[0].IP = "10.0.0.9"
+	s := promotedtest.Tables(p.Commit())
+	s.Observe()
+	var got []string
+	for _, run := range s.Out.CheckRuns {
+		got = append(got, fmt.Sprint(run.Check.Name, " ", run.Targets[0].Port))
+	}
+	if want := []string{"readinessProbe 8080", "readinessProbe:app 8081"}; !slices.Equal(got, want) {
+		t.Errorf("the checks are %q, want %q", got, want)
 	}
 }

@@ -111,24 +111,25 @@ func checksForPrevious(in *world.World, r promoted.Revisions, environment world.
 		}
 	}
 	for i, deployment := range environment {
-		container := world.Find(deployment.Template.Spec.Containers, hasHTTPReadinessProbe)
-		if container == nil {
-			continue
+		for k, container := range slices.DeleteFunc(slices.Clone(deployment.Template.Spec.Containers), lacksHTTPReadinessProbe) {
+			check := checkFromProbe(container.ReadinessProbe)
+			if i > 0 { // As in a spec, a check without a workload tests the first one.
+				check.Workload = deployment.Slot.Workload
+				check.Name += "/" + check.Workload
+			}
+			if k > 0 {
+				check.Name += ":" + container.Name
+			}
+			runs = append(runs, effect.CheckRun{Check: check, IgnoredFaults: world.Refused | world.Closed | world.Unreachable})
 		}
-		check := checkFromProbe(container.ReadinessProbe)
-		if i > 0 { // As in a spec, a check without a workload tests the first one.
-			check.Workload = deployment.Slot.Workload
-			check.Name += "/" + check.Workload
-		}
-		runs = append(runs, effect.CheckRun{Check: check, IgnoredFaults: world.Refused | world.Closed | world.Unreachable})
 	}
 	return runs
 }
 
-// hasHTTPReadinessProbe is true only if that probe sends its request to its own Pod.
-func hasHTTPReadinessProbe(container *corev1.Container) bool {
+// lacksHTTPReadinessProbe is also true if that probe sends its request to another host.
+func lacksHTTPReadinessProbe(container corev1.Container) bool {
 	probe := container.ReadinessProbe
-	return probe != nil && probe.HTTPGet != nil && probe.HTTPGet.Host == ""
+	return probe == nil || probe.HTTPGet == nil || probe.HTTPGet.Host != ""
 }
 
 // noServerError are the statuses that a healthy revision may send for a request that is not meant for it.

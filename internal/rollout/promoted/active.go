@@ -137,6 +137,9 @@ func ReportIrreversibleFailure(in *world.World, out *effect.Output, r Revisions,
 // team are available.
 func KeptBackends(in *world.World, out *effect.Output, r Revisions, unfinished *v1alpha2.SwitchStatus) []v1alpha2.Slot {
 	slots := in.SlotsAwaitingHandover(r.Active)
+	if target := r.Target(in); target.Readiness != None { // The next promotion ends a handover.
+		slots = slices.DeleteFunc(slots, func(slot v1alpha2.Slot) bool { return !in.HasSlot(&target.RevisionStatus, slot) })
+	}
 	if len(slots) > 0 {
 		out.WakeBy(in.Now.Add(world.PollInterval)) // no watch reports the team's Deployment
 	}

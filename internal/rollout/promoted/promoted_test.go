@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/countersign/countersign/api/v1alpha2"
+	"github.com/countersign/countersign/internal/rollout/effect"
 	"github.com/countersign/countersign/internal/rollout/health"
 	"github.com/countersign/countersign/internal/rollout/promoted"
 	"github.com/countersign/countersign/internal/rollout/restart"
@@ -85,10 +86,26 @@ func TestRecreatingTheActiveDeployment(t *testing.T) {
 		{"from the spec", AsIs, restoresBlue},
 		{"a foreign object blocks a copy", ForeignCopy, NoEffect},
 		{"a new spec causes a rollback", All(NewSpec, WithPrevious), "switch Rollback green, event RollbackStarted"},
+		{"but not to a revision that had failed", All(NewSpec, WithPrevious, ActiveStored, func(p *Case) { p.Status.Previous.Failed = true }), restoresBlue},
 		{"an irreversible revision waits for people", All(NewSpec, WithPrevious, Irreversible), "alarm Irreversible"},
 		{"from its record", All(NewSpec, ActiveStored), restoresBlue},
 		{"not from another record", All(NewSpec, ReplacedStored), NoEffect},
 		{"its copies come first", All(NewSpec, ActiveStored, SettingsWanted, func(p *Case) { p.Copies = nil }), "CopyConfig"},
 		{"a copy is lost", All(NewSpec, ActiveStored, Irreversible, ForeignCopy), "alarm Irreversible"},
+	})
+}
+
+func TestAShortageOutlastsIdlePodsThatTerminate(t *testing.T) {
+	ask := func(p *Case, s *promotedtest.Stages) any {
+		out := effect.NewOutput(s.In)
+		return promoted.TrackShortage(s.In, &out, s.Revisions, s.Traffic).LimitIdleReplicas(3)
+	}
+	isOver := func(p *Case) {
+		p.Blue.Pods[0].Unschedulable = true
+		p.Status.Active.Shortage = &v1alpha2.ShortageStatus{StartTime: *Ago(210), IdleReplicas: new(int32(0))}
+	}
+	promotedtest.Tables.Answer(t, All(WithCandidate, isOver), ask, []Row{
+		{"they are gone", AsIs, "3"},
+		{"one still terminates", func(p *Case) { p.Green.Pods[0].Terminating = true }, "0"},
 	})
 }

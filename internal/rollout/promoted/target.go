@@ -29,7 +29,7 @@ const (
 	Modified
 	// Starting is a standby that lacks ready Pods. WhyRollbackWaits has the reason.
 	Starting
-	// Warm is a standby that can take the traffic now.
+	// Warm is a standby that can take the traffic now: one ready Pod of each workload is enough.
 	Warm
 )
 

@@ -9,6 +9,9 @@
 //	Health             Switch        Await             Refuse            Reclaim       Refuse
 //	the others         Switch        Nothing           Nothing           Nothing       Nothing
 //
+// For Health, a target that is worse than the active revision counts as Starting. A rollback that has waited too long gives up if a
+// newer revision waits for the color.
+//
 // Package health decides whether the active revision has failed. docs/concepts/rollback-policy.md has the rules for users.
 package rollback
 
@@ -49,7 +52,7 @@ type Request struct {
 
 func (r Request) isManual() bool { return r.Cause == Annotation || r.Cause == Apply }
 
-// Facts are what a rollback depends on while its target is not Warm.
+// Facts are what a rollback depends on, besides the readiness of its target.
 type Facts struct {
 	// IsSwitching is true while another switch changes the Services.
 	IsSwitching bool
@@ -58,6 +61,8 @@ type Facts struct {
 	CanRedeploy, CanReclaim bool
 	// IsOverdue is true if the target has had its time to recover. HasNewerSpec is true if a revision waits that may be the fix.
 	IsOverdue, HasNewerSpec bool
+	// AwaitsBackend is true while an in-place workload that takes over a Service has no ready Pod.
+	AwaitsBackend bool
 }
 
 // Step is what a rollback does next.
@@ -83,6 +88,8 @@ const (
 // Decide chooses the next step of a rollback.
 func Decide(request Request, target promoted.Readiness, facts Facts) Step {
 	switch {
+	case request.Cause == Health && facts.AwaitsBackend && facts.IsOverdue && facts.HasNewerSpec:
+		return GiveUp
 	case target == promoted.Warm && !request.TargetIsWorse:
 		return Switch
 	case request.Cause == Health:

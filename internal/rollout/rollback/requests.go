@@ -156,7 +156,8 @@ func requestedByVerdict(in *world.World, r promoted.Revisions, verdict health.Ve
 func requestedByDeletion(in *world.World, r promoted.Revisions) *Request {
 	isGone := r.Environment(in).Any(func(d *world.Instance) bool { return !d.Exists && !d.IsTerminating() })
 	isInDoubt := r.IsObserving() || r.HasNewerSpec(in)
-	mayRollBack := !r.Active.Irreversible && r.Active.Health.PreviousFailureTime == nil && !in.IsUninstalled()
+	targetHasFailed := r.Active.Health.PreviousFailureTime != nil || (r.Previous != nil && r.Previous.Failed)
+	mayRollBack := !r.Active.Irreversible && !targetHasFailed && !in.IsUninstalled()
 	if !isGone || !isInDoubt || !mayRollBack {
 		return nil
 	}

@@ -34,11 +34,15 @@ func handle(
 		facts.CanReclaim = canReclaim(in, r)
 		facts.IsOverdue = r.Active.FailureTime != nil && in.HasPassed(deadlineOfTarget(r.Active))
 		facts.HasNewerSpec = r.HasNewerSpec(in)
+		facts.AwaitsBackend = slices.ContainsFunc(inPlaceBackends(in, r, &target.RevisionStatus), func(b backend) bool { return !b.isReady })
 	}
 
 	switch Decide(*request, target.Readiness, facts) {
 	case Switch:
 		progress = startSwitch(in, out, r, services, *request, target.RevisionStatus, progress)
+		if request.Cause == Health && facts.AwaitsBackend {
+			out.WakeBy(deadlineOfTarget(r.Active))
+		}
 	case Await:
 		if request.isManual() || !out.IsDue(deadlineOfTarget(r.Active)) {
 			out.ReplaceLostPods(target.Color)
@@ -68,7 +72,7 @@ func targetOf(in *world.World, r promoted.Revisions, services traffic.Services) 
 	return r.Target(in)
 }
 
-// deadlineOfTarget is until when the target may become better than the failing revision, before a newer revision takes its place.
+// deadlineOfTarget is when a newer revision may replace a target that is still unready, or worse than the failing revision.
 func deadlineOfTarget(active *v1alpha2.ActiveStatus) time.Time {
 	return active.FailureTime.Add(health.SharedFailureLimit + world.Seconds(active.ProgressDeadlineSeconds))
 }
@@ -145,12 +149,17 @@ func withRoutes(in *world.World, r promoted.Revisions, services traffic.Services
 	return to
 }
 
-// startInPlaceBackends starts the in-place workloads to which a rollback moves a Service, and reports whether each has a ready Pod.
-// The rollback does not wait if that Service has no Pods to lose, or if the strategy Recreate forbids the overlap.
-func startInPlaceBackends(
-	in *world.World, out *effect.Output, r promoted.Revisions, target *v1alpha2.RevisionStatus, started []v1alpha2.Slot,
-) (allStarted []v1alpha2.Slot, areReady bool) {
-	areReady = true
+// backend is an in-place workload of the target to which a rollback moves a Service.
+type backend struct {
+	*world.Instance
+	workload *v1alpha2.Workload
+	service  string
+	isReady  bool
+}
+
+// inPlaceBackends returns the workloads that start before the switch. The rollback does not wait if their Service has no Pods to lose, or
+// if the strategy Recreate forbids the overlap.
+func inPlaceBackends(in *world.World, r promoted.Revisions, target *v1alpha2.RevisionStatus) (backends []backend) {
 	content := in.ContentOf(target)
 	returned := slices.DeleteFunc(slices.Clone(target.Services), func(s v1alpha2.RoutedService) bool { return r.Active.Routes(s.Name) })
 	for _, service := range slices.Concat(r.ServicesOfRollback(in, target), returned) {
@@ -159,26 +168,38 @@ func startInPlaceBackends(
 		if workload == nil || !slot.IsInPlace() || workload.UsesRecreate() || in.HasSlot(&r.Active.RevisionStatus, slot) {
 			continue
 		}
-		backend := in.Instance(slot)
-		hasPodsToLose := in.Instance(r.Active.SlotBehind(service.Name)).HasServingPod() || r.IsHandedOver(in, backend)
-		if backend.Foreign || !hasPodsToLose {
+		instance := in.Instance(slot)
+		hasPodsToLose := in.Instance(r.Active.SlotBehind(service.Name)).HasServingPod() || r.IsHandedOver(in, instance)
+		if instance.Foreign || !hasPodsToLose {
 			continue
-		}
-		if !slices.Contains(started, slot) {
-			started = append(slices.Clip(started), slot)
-			if write, isNeeded := inplace.StartBeforeSwitch(in, r.Active, content, workload); isNeeded {
-				out.Do(write)
-			}
 		}
 		wouldServe := func(pod world.Pod) bool {
 			return pod.IsServing() && pod.ContentHash == inplace.ContentHash(content, workload)
 		}
-		if !slices.ContainsFunc(backend.Pods, wouldServe) && !in.WantsNoPods(workload.Name) {
+		isReady := slices.ContainsFunc(instance.Pods, wouldServe) || in.WantsNoPods(workload.Name)
+		backends = append(backends, backend{Instance: instance, workload: workload, service: service.Name, isReady: isReady})
+	}
+	return backends
+}
+
+// startInPlaceBackends starts those workloads, and reports whether each has a ready Pod.
+func startInPlaceBackends(
+	in *world.World, out *effect.Output, r promoted.Revisions, target *v1alpha2.RevisionStatus, started []v1alpha2.Slot,
+) (allStarted []v1alpha2.Slot, areReady bool) {
+	areReady = true
+	for _, b := range inPlaceBackends(in, r, target) {
+		if !slices.Contains(started, b.Slot) {
+			started = append(slices.Clip(started), b.Slot)
+			if write, isNeeded := inplace.StartBeforeSwitch(in, r.Active, in.ContentOf(target), b.workload); isNeeded {
+				out.Do(write)
+			}
+		}
+		if !b.isReady {
 			areReady = false
 			out.Alarm(v1alpha2.ReasonRollbackImpossible,
 				"The rollback waits for a ready Pod of Deployment %s, which takes over Service %s%s",
-				backend.Name, service.Name, in.TroubleSuffixOf(backend)).
-				Advise("Check its Pods: %s", in.PodsCommandOf(slot))
+				b.Name, b.service, in.TroubleSuffixOf(b.Instance)).
+				Advise("Check its Pods: %s", in.PodsCommandOf(b.Slot))
 		}
 	}
 	return started, areReady
