@@ -34,7 +34,8 @@ func handle(
 		facts.CanReclaim = canReclaim(in, r)
 		facts.IsOverdue = r.Active.FailureTime != nil && in.HasPassed(deadlineOfTarget(r.Active))
 		facts.HasNewerSpec = r.HasNewerSpec(in)
-		facts.AwaitsBackend = slices.ContainsFunc(inPlaceBackends(in, r, &target.RevisionStatus), func(b backend) bool { return !b.isReady })
+		isUnready := func(b backend) bool { return !b.isReady }
+		facts.AwaitsBackend = slices.ContainsFunc(inPlaceBackends(in, r, &target.RevisionStatus), isUnready)
 	}
 
 	switch Decide(*request, target.Readiness, facts) {
