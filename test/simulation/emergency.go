@@ -26,7 +26,7 @@ func (s *sim) emergency() {
 		return
 	}
 	u := pick(s, onCall())
-	key := v1alpha2.BreakGlassPrefix + "slot-of-" + u.name
+	key := v1alpha2.BreakGlassPrefix + "key-of-" + u.name
 	switch _, has := rel.Annotations[key]; {
 	case s.rng.IntN(3) == 0:
 		s.review(pick(s, append(approvers(), onCall()...)))
@@ -47,7 +47,7 @@ func (s *sim) review(u user) {
 		return
 	}
 	_ = s.edit(u, func(r *v1alpha2.Release) {
-		annotate(r, v1alpha2.ReviewPrefix+"slot-of-"+u.name, rel.Status.BreakGlassReviews[0].ID)
+		annotate(r, v1alpha2.ReviewPrefix+"key-of-"+u.name, rel.Status.BreakGlassReviews[0].ID)
 	})
 }
 
@@ -62,7 +62,7 @@ func (s *sim) breakGlassAtEnd() {
 	}
 	value := onOffer(s.release()) + ";INC-1;the shop is down"
 	for _, u := range requesters {
-		s.must(s.edit(u, func(r *v1alpha2.Release) { annotate(r, v1alpha2.BreakGlassPrefix+"slot-of-"+u.name, value) }))
+		s.must(s.edit(u, func(r *v1alpha2.Release) { annotate(r, v1alpha2.BreakGlassPrefix+"key-of-"+u.name, value) }))
 	}
 	s.expect("a promotion by break-glass", func(*v1alpha2.ReleaseStatus) bool { return s.serves(image) })
 	reviewer := bob

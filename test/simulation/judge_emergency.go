@@ -52,7 +52,7 @@ func (o *oracle) spoke(actor string, before, after *v1alpha2.Release) {
 
 func (o *oracle) owns(actor string, books map[string]ballot, suffix string) {
 	if had, known := books[suffix]; known && had.user != actor && actor != intruder {
-		o.sim.violate("I6", "%s changed the annotation of %s in slot %s", actor, had.user, suffix)
+		o.sim.violate("I6", "%s changed the annotation of %s under the key %s", actor, had.user, suffix)
 	}
 }
 

@@ -160,9 +160,9 @@ func (o *oracle) votesCounted(actor string, rel *v1alpha2.Release, now *v1alpha2
 				o.sim.seen.add("expiries")
 			}
 		case !cast:
-			o.violateIfKnown("I6", "the vote in slot %s counts, but it was never cast, or was withdrawn", v.Key)
+			o.violateIfKnown("I6", "the vote under the key %s counts, but it was never cast, or was withdrawn", v.Key)
 		case b.user != v.User || b.rejects != (v.Decision == "reject"):
-			o.violateIfKnown("I6", "the vote in slot %s counts as %s of %s, but %s cast it", v.Key, v.Decision, v.User, b.user)
+			o.violateIfKnown("I6", "the vote under the key %s counts as %s of %s, but %s cast it", v.Key, v.Decision, v.User, b.user)
 		case b.rejects && o.revisions[b.digest] == c.RevisionHash: // a rejection stays with its revision
 		case b.digest != c.Digest:
 			o.violateIfKnown("I6", "the vote of %s counts for %s, but is for %s", v.User, c.Digest, b.digest)
@@ -203,7 +203,7 @@ func (o *oracle) votesExplained(rel *v1alpha2.Release, now *v1alpha2.ReleaseStat
 			explained = explained || v.Key == suffix && v.Message != ""
 		}
 		if !explained {
-			o.violateIfKnown("I16", "the status does not explain the vote in slot %s", suffix)
+			o.violateIfKnown("I16", "the status does not explain the vote under the key %s", suffix)
 		}
 	}
 }

@@ -31,10 +31,10 @@ func (s *sim) mischief() {
 	case 1: // a user outside all rules votes
 		s.cast(mallory, "mallory", digest)
 	case 2: // a user votes through impersonation
-		s.cast(user{name: "carol", groups: carol.groups, impersonated: true}, "slot-of-carol", digest)
+		s.cast(user{name: "carol", groups: carol.groups, impersonated: true}, "key-of-carol", digest)
 	case 3: // a forged receipt
 		_ = s.edit(mallory, func(r *v1alpha2.Release) {
-			annotate(r, v1alpha2.ReceiptPrefix+"slot-of-alice", s.forged(r, alice, "slot-of-alice", digest))
+			annotate(r, v1alpha2.ReceiptPrefix+"key-of-alice", s.forged(r, alice, "key-of-alice", digest))
 		})
 	case 4: // a change of another person's vote
 		for _, suffix := range suffixesOf(rel) {

@@ -140,7 +140,7 @@ func (s *sim) suffixOf(rel *v1alpha2.Release, u user) (suffix string, voted bool
 	if suffix, has := s.oracle.suffixes[u.name]; has {
 		return suffix, false
 	}
-	return "slot-of-" + u.name, false
+	return "key-of-" + u.name, false
 }
 
 func (s *sim) cast(u user, suffix, value string) {

@@ -4,7 +4,6 @@
 package promoted
 
 import (
-	"slices"
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -37,8 +36,9 @@ const (
 //	 90s   0               That was not enough. During an observation, a standby keeps 1 Pod.
 //	210s   none            Nothing has helped, and green may have the fix. Blue keeps the capacity that it has gained.
 //
-// The last step waits for green Pods that terminate slowly. The shortage and the limit end as soon as all 6 Pods of blue have capacity. If the shortage gets worse, so that only 3 Pods
-// of blue have capacity, the timers restart.
+// The shortage and the limit end as soon as all 6 Pods of blue have capacity. If the shortage gets worse, so that only 3 Pods
+// of blue have capacity, the timers restart. If a green Pod is still terminating at 210s, they return to 90s, so that blue gets
+// its time to take the capacity of that Pod.
 func TrackShortage(in *world.World, out *effect.Output, r Revisions, services traffic.Services) Revisions {
 	if r.Active == nil {
 		return r
@@ -52,9 +52,8 @@ func TrackShortage(in *world.World, out *effect.Output, r Revisions, services tr
 
 	shortage := nextShortage(r.Active.Shortage, deployment.PodsWithCapacity(), in.Timestamp())
 	idle := in.Instance(deployment.Slot.Backend().Slot(r.Active.Color.Other()))
-	isTerminating := func(pod world.Pod) bool { return pod.Terminating }
-	if in.HasPassed(shortage.StartTime.Add(yieldUntil)) && shortage.IdleReplicas != nil && slices.ContainsFunc(idle.Pods, isTerminating) {
-		shortage.StartTime = metav1.NewTime(in.Timestamp().Add(-yieldAllAfter)) // Otherwise new idle Pods could take their capacity.
+	if in.HasPassed(shortage.StartTime.Add(yieldUntil)) && shortage.IdleReplicas != nil && idle.HasTerminatingPod() {
+		shortage.StartTime = metav1.NewTime(in.Timestamp().Add(-yieldAllAfter))
 	}
 	minimum := int32(0)
 	if r.KeepsStandby(in) {

@@ -188,11 +188,10 @@ func whySuccessorsFail(
 	trouble := onlySuccessors.DescribeTrouble()
 	cause := text.Clip(cmp.Or(trouble, "its new Pod does not stay ready"), 256)
 
-	isTerminating := func(pod world.Pod) bool { return pod.Terminating }
 	hasCrashed := func(pod world.Pod) bool { return len(pod.Faults) > 0 }
 	failsToRun := len(pods.Failures) > 0 || slices.ContainsFunc(successors, hasCrashed)
 	switch {
-	case deployment.PodsWithoutCapacity() > 0 && slices.ContainsFunc(deployment.Pods, isTerminating):
+	case deployment.PodsWithoutCapacity() > 0 && deployment.HasTerminatingPod():
 		return nil // the Pod that was deleted last is about to free its capacity
 	case deployment.PodsWithoutCapacity() > 0:
 		return effect.NewWait("", "There is no capacity for one more Pod of the previous revision: %s", cause)

@@ -176,6 +176,11 @@ func (d *Instance) IsComplete(n int32) bool {
 	return countsAreReliable && hasOnlyNewestPods && hasEnoughPods
 }
 
+// HasTerminatingPod reports whether a deleted Pod still holds its capacity.
+func (d *Instance) HasTerminatingPod() bool {
+	return slices.ContainsFunc(d.Pods, func(pod Pod) bool { return pod.Terminating })
+}
+
 // IsTerminating reports whether a Deployment is being deleted, so that its name is still in use.
 func (d *Instance) IsTerminating() bool { return !d.Exists && d.ResourceVersion != "" }
 
