@@ -86,7 +86,7 @@ spec:
           periodSeconds: 2
         resources:
           requests:
-            cpu: 100m
+            cpu: 250m
             memory: 64Mi
           limits:
             memory: 256Mi

@@ -81,7 +81,7 @@ spec:
         # 64 connections on each of 3 ports (internal/server/serve).
         resources:
           requests:
-            cpu: 100m
+            cpu: 250m
             memory: 64Mi
           limits:
             memory: 256Mi

@@ -310,6 +310,9 @@ webhooks:
   namespaceSelector:
     matchLabels:
       admission.countersign.dev/governed: "true"
+  objectSelector: # cheaper than the condition, which is about the stored object
+    matchExpressions:
+    - {key: countersign.dev/template-of, operator: Exists}
   matchConditions:
   - name: is-in-a-workloadref
     expression: "oldObject.metadata.?labels[?'countersign.dev/template-of'].hasValue()"

@@ -207,21 +207,19 @@ func (p *process) setUpWebhook(ctx context.Context, certificates *certs.Certific
 	holder := &signingkey.Holder{Reader: p.direct, Namespace: p.options.namespace, Signer: signer, Verifier: verifier, Now: time.Now}
 
 	webhooks := &webhook.Webhook{
-		Reader:   p.mgr.GetClient(),
-		Live:     p.direct,
-		DryRun:   p.direct,
-		Writer:   p.direct,
-		Scope:    p.scope,
-		WebURL:   p.options.webURL,
-		Signer:   signer,
-		Verifier: verifier,
-		Logins:   p.logins,
-		People:   p.people,
-		Cluster:  p.cluster,
-		Now:      time.Now,
-		ConfigKey: func(ctx context.Context) ([]byte, error) {
-			return signingkey.ConfigKey(ctx, p.direct, p.options.namespace)
-		},
+		Reader:       p.mgr.GetClient(),
+		Live:         p.direct,
+		DryRun:       p.direct,
+		Writer:       p.direct,
+		Scope:        p.scope,
+		WebURL:       p.options.webURL,
+		Signer:       signer,
+		Verifier:     verifier,
+		Logins:       p.logins,
+		People:       p.people,
+		Cluster:      p.cluster,
+		Now:          time.Now,
+		ConfigKey:    holder.ConfigKey,
 		Lease:        client.ObjectKey{Namespace: p.options.namespace, Name: leaseName},
 		OperatorUser: p.options.operatorUser(),
 	}

@@ -10,12 +10,13 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/countersign/countersign/internal/revision/configcopy"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/client/fake"
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
+
+	"github.com/countersign/countersign/internal/revision/configcopy"
 )
 
 func TestConfigKeyIsCreatedOnce(t *testing.T) {
@@ -83,5 +84,25 @@ func TestConfigKeyWithoutAnswer(t *testing.T) {
 	}).Build()
 	if key, err := EnsureConfigKey(t.Context(), c, system); key != nil || !errors.Is(err, broken) {
 		t.Errorf("got %v, %v", key, err)
+	}
+}
+
+func TestTheWebhookSignsWithoutReadingTheConfigKey(t *testing.T) {
+	c := fake.NewClientBuilder().Build()
+	holder := &Holder{Reader: c, Namespace: system}
+	if _, err := holder.ConfigKey(t.Context()); err == nil {
+		t.Error("there is a key before the operator has created one")
+	}
+	want, _ := EnsureConfigKey(t.Context(), c, system)
+	_ = holder.Refresh(t.Context()) // It lacks the signing keys.
+
+	holder.Reader = interceptor.NewClient(c, interceptor.Funcs{
+		Get: func(context.Context, client.WithWatch, client.ObjectKey, client.Object, ...client.GetOption) error {
+			return context.DeadlineExceeded
+		},
+	})
+	_ = holder.Refresh(t.Context())
+	if got, err := holder.ConfigKey(t.Context()); err != nil || !bytes.Equal(got, want) {
+		t.Errorf("while the API server does not respond, the key has %d bytes: %v", len(got), err)
 	}
 }

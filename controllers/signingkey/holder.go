@@ -11,9 +11,11 @@ import (
 	"sync"
 	"time"
 
-	"github.com/countersign/countersign/internal/approval/receipt"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/log"
+
+	"github.com/countersign/countersign/internal/approval/receipt"
 )
 
 const (
@@ -42,6 +44,8 @@ type Holder struct {
 	loaded bool
 	// lastErr is the result of the last Refresh.
 	lastErr error
+	// configKey is nil until the operator has created it.
+	configKey []byte
 }
 
 // NeedLeaderElection returns false, because all replicas sign receipts.
@@ -63,11 +67,33 @@ func (h *Holder) Start(ctx context.Context) error {
 // Refresh loads the keys.
 func (h *Holder) Refresh(ctx context.Context) error {
 	err := h.loadKeys(ctx)
+	_, _ = h.loadConfigKey(ctx) // Votes do not need it, and ConfigKey reports its error.
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.lastErr = err
 	h.loaded = h.loaded || err == nil
 	return err
+}
+
+// ConfigKey returns the key for hashes of Secrets. Once that is loaded, it sends no request, so a slow API server costs no signature.
+func (h *Holder) ConfigKey(ctx context.Context) ([]byte, error) {
+	h.mu.Lock()
+	key := h.configKey
+	h.mu.Unlock()
+	if key != nil {
+		return key, nil
+	}
+	return h.loadConfigKey(ctx)
+}
+
+func (h *Holder) loadConfigKey(ctx context.Context) ([]byte, error) {
+	key, err := ConfigKey(ctx, h.Reader, h.Namespace)
+	if err == nil || apierrors.IsNotFound(err) {
+		h.mu.Lock()
+		defer h.mu.Unlock()
+		h.configKey = key
+	}
+	return key, err
 }
 
 func (h *Holder) loadKeys(ctx context.Context) error {

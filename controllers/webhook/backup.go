@@ -12,16 +12,17 @@ import (
 	"slices"
 	"strings"
 
+	authorizationv1 "k8s.io/api/authorization/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/webhook/admission"
+
 	"github.com/countersign/countersign/api/v1alpha2"
 	"github.com/countersign/countersign/internal/approval"
 	"github.com/countersign/countersign/internal/approval/identity"
 	"github.com/countersign/countersign/internal/approval/receipt"
 	"github.com/countersign/countersign/internal/revision/digest"
 	"github.com/countersign/countersign/internal/text/wording"
-	authorizationv1 "k8s.io/api/authorization/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"sigs.k8s.io/controller-runtime/pkg/client"
-	"sigs.k8s.io/controller-runtime/pkg/webhook/admission"
 )
 
 // BackupPath is the URL path of the webhook for objects from a backup.
@@ -33,6 +34,8 @@ func (w *Webhook) mayRestore(ctx context.Context, r *request) (bool, error) {
 		return false, nil
 	}
 	restoreReleases := authorizationv1.ResourceAttributes{Verb: "restore", Group: v1alpha2.GroupVersion.Group, Resource: "releases"}
+	ctx, cancel := forRequiredReads(ctx)
+	defer cancel()
 	return w.Access.May(ctx, r.rbacUser(), restoreReleases)
 }
 
@@ -118,6 +121,8 @@ func (w *Webhook) checkBackup(ctx context.Context, req admission.Request) error 
 		}
 	}
 
+	ctx, cancel := forRequiredReads(ctx)
+	defer cancel()
 	var found v1alpha2.ReleaseList
 	byName := client.MatchingFields{"metadata.name": r.new.Name}
 	if err := w.Live.List(ctx, &found, client.InNamespace(r.new.Namespace), byName); err != nil {

@@ -20,11 +20,12 @@ import (
 	"github.com/countersign/countersign/internal/server/memsize"
 	"github.com/countersign/countersign/internal/server/paging"
 	"github.com/countersign/countersign/internal/summary/findings"
+	"github.com/countersign/countersign/internal/text/jsonsize"
 	"github.com/countersign/countersign/internal/workload/application"
 	"github.com/countersign/countersign/internal/workload/servicespec"
 )
 
-// This file looks at the other objects of a chart. If the API server does not respond, the request is allowed without a warning.
+// This file looks at the other objects of a chart. If the API server does not respond, the request gets no warning.
 
 // chartLimits is how many objects of a kind a warning is worth.
 var chartLimits = paging.Limits{PageSize: 32, MaxPages: 4}
@@ -82,7 +83,7 @@ func (w *Webhook) compareServices(ctx context.Context, r *request) error {
 	if !namesMore || len(r.new.References()) == 0 || w.Live == nil {
 		return nil
 	}
-	ctx, cancel := forOptionalReads(ctx, apiServerTimeout)
+	ctx, cancel := forOptionalReads(ctx)
 	defer cancel()
 	spec := specWithDeployments(ctx, w.Live, r.new)
 	services := paging.List[*corev1.Service](ctx, w.Live, &corev1.ServiceList{}, chartLimits, client.InNamespace(r.new.Namespace))
@@ -127,7 +128,7 @@ func warnOfUnlistedService(ctx context.Context, live client.Reader, namespace st
 	if application.Of(svc) == "" || len(svc.Spec.Selector) == 0 || svc.Labels[v1alpha2.ReleaseLabel] != "" {
 		return nil
 	}
-	ctx, cancel := forOptionalReads(ctx, apiServerTimeout/2)
+	ctx, cancel := forOptionalReads(ctx)
 	defer cancel()
 	for rel, err := range firstReleasesIn(ctx, live, namespace) {
 		if err != nil {
@@ -150,11 +151,10 @@ func (w *Webhook) checkRename(ctx context.Context, r *request) error {
 	if !r.isCreate() || application.Of(r.new) == "" || w.Live == nil {
 		return nil
 	}
-	ctx, cancel := forOptionalReads(ctx, 2*apiServerTimeout) // It reads a list, and then two Deployments.
-	defer cancel()
+	ctx = memsize.WithLimit(ctx, jsonsize.SmallLimit)
 	for old, err := range firstReleasesIn(ctx, w.Live, r.new.Namespace) {
 		if err != nil {
-			break
+			return onlyTransient(err)
 		}
 		isServing := old.Status.Active != nil && old.DeletionTimestamp == nil
 		isNeighbor := old.Name != r.new.Name && application.Of(old) == application.Of(r.new)
@@ -164,7 +164,7 @@ func (w *Webhook) checkRename(ctx context.Context, r *request) error {
 				"If you want both Releases, give them different labels %[3]s.", old.Name, r.new.Name, componentLabel)
 		}
 	}
-	return nil
+	return ctx.Err() // runSameComponent may have lacked a Deployment
 }
 
 // componentLabel is the label by which a chart tells its Deployments apart.

@@ -158,7 +158,7 @@ func (w *Webhook) warnIfOperatorIsDown(ctx context.Context, r *request) {
 	if w.Lease.Name == "" {
 		return
 	}
-	ctx, cancel := forOptionalReads(ctx, apiServerTimeout)
+	ctx, cancel := forOptionalReads(ctx)
 	defer cancel()
 	lease := &coordinationv1.Lease{}
 	if err := w.Live.Get(ctx, w.Lease, lease); err != nil || lease.Spec.RenewTime == nil {

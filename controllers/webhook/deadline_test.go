@@ -8,12 +8,16 @@ import (
 	"encoding/json"
 	"net/http"
 	"net/http/httptest"
+	"strings"
+	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	admissionv1 "k8s.io/api/admission/v1"
 	authenticationv1 "k8s.io/api/authentication/v1"
+	authorizationv1 "k8s.io/api/authorization/v1"
 	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
@@ -21,6 +25,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha2"
 	"github.com/countersign/countersign/internal/approval/identity"
+	"github.com/countersign/countersign/internal/server/access"
 )
 
 func TestSlowReadsDoNotFailTheCreationOfARelease(t *testing.T) {
@@ -59,4 +64,72 @@ func TestSlowReadsDoNotFailTheCreationOfARelease(t *testing.T) {
 			}
 		})
 	}
+}
+
+// slowRBAC allows what the test's own RBAC allows, after a delay.
+type slowRBAC struct {
+	Permitter
+	delay time.Duration
+}
+
+func (s slowRBAC) May(ctx context.Context, who access.Person, what authorizationv1.ResourceAttributes) (bool, error) {
+	select {
+	case <-ctx.Done():
+		return false, ctx.Err()
+	case <-time.After(s.delay):
+		return s.Permitter.May(ctx, who, what)
+	}
+}
+
+func TestSlowPermissionsOnlyDelayARelease(t *testing.T) {
+	rel := manifest()
+	rel.Spec.Template = corev1.PodTemplateSpec{}
+	rel.Spec.Workloads = []v1alpha2.WorkloadRef{{Name: "shop"}, {Name: "report", Kind: "CronJob"}}
+	rel.Spec.PrePromotionJobs = []v1alpha2.PrePromotionJob{{Name: "migrate", JobRef: &v1alpha2.HookRef{Name: "migrate"}}}
+	var req admission.Request
+	req.Namespace = rel.Namespace
+	req.UID = "n1"
+	req.Operation = admissionv1.Create
+	req.UserInfo.Username = dev
+	req.UserInfo.Extra = map[string]authenticationv1.ExtraValue{identity.CredentialID: {"JTI=1"}}
+	req.Object.Raw = encoded(t, rel)
+
+	for delay, wantAllowed := range map[time.Duration]bool{time.Second: true, 6 * time.Second: false} {
+		synctest.Test(t, func(t *testing.T) {
+			w := webhook(t, prod())
+			w.Access = slowRBAC{w.Access, delay}
+			began := time.Now()
+			response := w.Handle(t.Context(), req)
+			isRetried := !response.Allowed && response.Result.Details != nil && strings.Contains(response.Result.Message, "Repeat the command")
+			if took := time.Since(began); took >= timeout || response.Allowed != wantAllowed || isRetried == wantAllowed {
+				t.Errorf("if RBAC needs %s, the response after %s is %+v", delay, took, response.Result)
+			}
+		})
+	}
+}
+
+// The time in the limiter counts, because the API server lets a workload start if the response is late.
+func TestQueuedFirstPodsAreDeniedInTime(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := &Webhook{Live: silentServer{}}
+		var req admission.Request
+		req.Object.Raw = []byte(`{"metadata":{"ownerReferences":[{"kind":"Job","name":"migrate","controller":true}]}}`)
+		began := time.Now()
+		var denials atomic.Int32
+		handler := newLimiter(2, 1).limit(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+			if !w.handleFirstPods(r.Context(), req).Allowed && time.Since(began) < timeout {
+				denials.Add(1)
+			}
+		}))
+		var all sync.WaitGroup
+		for range 10 {
+			all.Go(func() {
+				handler.ServeHTTP(httptest.NewRecorder(), httptest.NewRequestWithContext(t.Context(), http.MethodPost, FirstPodsPath+"?timeout=5s", nil))
+			})
+		}
+		all.Wait()
+		if denials.Load() != 10 {
+			t.Errorf("%d of 10 Pods are denied in time", denials.Load())
+		}
+	})
 }

@@ -81,12 +81,12 @@ func (w *DeploymentWebhook) Handle(ctx context.Context, req admission.Request) a
 	annotations := editableCopy(sent.GetAnnotations())
 	release := stored.GetLabels()[v1alpha2.TemplateOfLabel]
 	isCreate := len(req.OldObject.Raw) == 0
-	var lookupErr error
 	if byOperator {
 		release = sent.GetLabels()[v1alpha2.TemplateOfLabel]
 	} else if isCreate {
 		delete(annotations, v1alpha2.RestartRequestAnnotation) // a backup has the request of another user
-		release, lookupErr = releaseOf(ctx, w.Live, req.Namespace, ref)
+		// If this fails, handleFirstPods holds the Pods until the operator has paused the object.
+		release, _ = releaseOf(ctx, w.Live, req.Namespace, ref)
 	}
 
 	// Keep the object from starting Pods, and sign who changes it.
@@ -105,7 +105,7 @@ func (w *DeploymentWebhook) Handle(ctx context.Context, req admission.Request) a
 		if former != "" && contentChanged {
 			response = response.WithWarnings(leftPausedWarning(ref, client.ObjectKey{Namespace: req.Namespace, Name: former}))
 		}
-		return allowConfig(ctx, req, response, errors.Join(err, lookupErr))
+		return allowConfig(ctx, req, response, err)
 	}
 
 	response.Patches = append(response.Patches, rebaseManifest(req, stored, sent)...)
@@ -126,14 +126,12 @@ func (w *DeploymentWebhook) Handle(ctx context.Context, req admission.Request) a
 		}
 	}
 	if contentChanged || isApply(req) {
-		warnings, err := w.warnOfSource(ctx, req, releaseKey, stored, sent)
-		response = response.WithWarnings(warnings...)
-		lookupErr = errors.Join(lookupErr, err)
+		response = response.WithWarnings(w.warnOfSource(ctx, req, releaseKey, stored, sent)...)
 	}
 	if annotations[v1alpha2.ScheduledAnnotation] != "" && patchesNothing(req, sent, stored) {
 		response = response.WithWarnings(alwaysSuspendedWarning(req.Name, releaseKey))
 	}
-	return allowConfig(ctx, req, response, errors.Join(err, lookupErr))
+	return allowConfig(ctx, req, response, err)
 }
 
 // staysPausedWarning is for a user who resumes a Deployment in spec.workloads. kubectl rollout restart rejects a paused

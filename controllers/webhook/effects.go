@@ -180,7 +180,7 @@ func (w *ConfigWebhook) warnIfDataIsNotServing(ctx context.Context, req admissio
 		return slices.ContainsFunc(revision.Config, func(c v1alpha2.ConfigSnapshot) bool { return isThisObject(c) && c.Hash == dataHash })
 	}
 
-	ctx, cancel := forOptionalReads(ctx, apiServerTimeout/2)
+	ctx, cancel := forOptionalReads(ctx)
 	defer cancel()
 	policies, err := policiesOf(ctx, w.Reader, req.Namespace)
 	if err != nil {

@@ -7,6 +7,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"time"
 
 	"gomodules.xyz/jsonpatch/v2"
 	batchv1 "k8s.io/api/batch/v1"
@@ -43,7 +44,7 @@ func (w *Webhook) handleFirstPods(ctx context.Context, req admission.Request) ad
 		return admission.Allowed("")
 	}
 
-	ctx, cancel := context.WithTimeout(ctx, holdTimeout)
+	ctx, cancel := forRequiredReads(ctx)
 	defer cancel()
 	why, err := w.whyFirstPodsWait(ctx, req.Namespace, v1alpha2.ConfigRef{Kind: v1alpha2.ConfigKind(owner.Kind), Name: owner.Name})
 	if err != nil {
@@ -61,6 +62,7 @@ func (w *Webhook) whyFirstPodsWait(ctx context.Context, namespace string, ref v1
 	if ref.Kind == v1alpha2.JobKind {
 		workload = &batchv1.Job{}
 	}
+	began := time.Now()
 	err := w.Live.Get(memsize.WithLimit(ctx, jsonsize.ObjectLimit), client.ObjectKey{Namespace: namespace, Name: ref.Name}, workload)
 	if errors.Is(err, jsonsize.ErrTooLarge) {
 		return "", nil // no Release can run this workload, and a retry would fail again
@@ -68,11 +70,12 @@ func (w *Webhook) whyFirstPodsWait(ctx context.Context, namespace string, ref v1
 	if err != nil {
 		return "", client.IgnoreNotFound(err)
 	}
-	if !isNewInChart(workload) {
+	if !mayAwaitRelease(workload) {
 		return "", nil
 	}
 
-	if w.Now().Before(apply.WorkloadSettlesAt(workload.GetCreationTimestamp().Time)) {
+	settleTime := apply.WorkloadSettlesAt(workload.GetCreationTimestamp().Time, time.Since(began))
+	if application.Of(workload) != "" && w.Now().Before(settleTime) {
 		return "starts in a few seconds, unless a Release of the same apply names it", nil
 	}
 	if ref.Kind == v1alpha2.JobKind {
@@ -86,16 +89,16 @@ func (w *Webhook) whyFirstPodsWait(ctx context.Context, namespace string, ref v1
 	return "starts no Pod, because Release " + release + " runs its template after approval", nil
 }
 
-// isNewInChart reports whether a workload comes from a deployment tool, and has never run. For a Deployment, the match condition of the
-// webhook has checked the latter. A hook gains nothing from a delay, because the tool writes the Release only when the hook has ended.
-func isNewInChart(workload client.Object) bool {
+// mayAwaitRelease reports whether a workload has never run, and a Release may name it. For a Deployment, the match condition of the
+// webhook has checked the former. A hook gains nothing from a delay, because the tool writes the Release only when the hook has ended.
+func mayAwaitRelease(workload client.Object) bool {
 	switch workload := workload.(type) {
 	case *batchv1.CronJob:
-		return application.Of(workload) != "" && workload.Status.LastScheduleTime == nil
+		return workload.Status.LastScheduleTime == nil
 	case *batchv1.Job:
 		return hook.IsOrdinaryJobOfChart(workload) && hook.HasHadNoPod(workload)
 	}
-	return application.Of(workload) != ""
+	return true
 }
 
 // whyJobIsHeld is whyFirstPodsWait for a Job whose delay is over. The operator has yet to let such a Job complete.

@@ -62,7 +62,7 @@ func (w *Webhook) warnOfKeptServices(ctx context.Context, r *request) error {
 		return nil
 	}
 
-	ctx, cancel := forOptionalReads(ctx, apiServerTimeout/2)
+	ctx, cancel := forOptionalReads(ctx)
 	defer cancel()
 	var kept []string
 	owned := []client.ListOption{client.InNamespace(r.new.Namespace), client.MatchingLabels{v1alpha2.ReleaseLabel: r.new.Name}}

@@ -66,7 +66,7 @@ type referenceSearch struct {
 
 // findReference returns the reference to the Job. It returns nil without an error only if there is none.
 func (s referenceSearch) findReference(ctx context.Context) (*hookReference, error) {
-	ctx, cancel := context.WithTimeout(ctx, holdTimeout)
+	ctx, cancel := forRequiredReads(ctx)
 	defer cancel()
 
 	// Most namespaces have few Releases with hooks, and need only this request.

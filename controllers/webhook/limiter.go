@@ -101,7 +101,7 @@ func hasOversizedObject(body []byte) bool {
 // limit wraps a handler.
 func (l limiter) limit(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		r = withEndOfOptionalReads(r)
+		r = withDeadlines(r)
 		ctx, cancel := context.WithTimeout(r.Context(), timeout)
 		defer cancel()
 		deadline, _ := ctx.Deadline()

@@ -20,8 +20,10 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha2"
 	"github.com/countersign/countersign/internal/revision/resolved"
+	"github.com/countersign/countersign/internal/server/memsize"
 	"github.com/countersign/countersign/internal/server/paging"
 	"github.com/countersign/countersign/internal/summary"
+	"github.com/countersign/countersign/internal/text/jsonsize"
 	"github.com/countersign/countersign/internal/workload/application"
 	"github.com/countersign/countersign/internal/workload/budget"
 	"github.com/countersign/countersign/internal/workload/hook"
@@ -49,8 +51,6 @@ func HandleBudget(_ context.Context, req admission.Request) admission.Response {
 // handleDeletion records who deletes an optional workload, and warns if a promoted revision needs an object. An upgrade deletes what the
 // new chart no longer has, but the old version keeps serving until people have approved the new one.
 func (w *Webhook) handleDeletion(ctx context.Context, req admission.Request) admission.Response {
-	ctx, cancel := forOptionalReads(ctx, timeout)
-	defer cancel()
 	var deleted metav1.PartialObjectMetadata
 	_ = json.Unmarshal(req.OldObject.Raw, &deleted) // without its metadata, an object is no hook and no template
 	switch {
@@ -59,6 +59,8 @@ func (w *Webhook) handleDeletion(ctx context.Context, req admission.Request) adm
 	case canBeSource(req.Kind.Kind):
 		return admission.Allowed("").WithWarnings(w.reviewDeletedSource(ctx, req, &deleted)...)
 	}
+	ctx, cancel := forOptionalReads(ctx)
+	defer cancel()
 	for rel, err := range firstReleasesIn(ctx, w.Live, req.Namespace, paging.AnyVersion()) { // a busy API server has little time
 		if err != nil {
 			break // a list that has failed or is incomplete costs only a warning
@@ -78,6 +80,8 @@ func (w *Webhook) handleDeletion(ctx context.Context, req admission.Request) adm
 
 // reviewDeletedSource returns the warnings for the deletion of a Deployment or CronJob.
 func (w *Webhook) reviewDeletedSource(ctx context.Context, req admission.Request, deleted metav1.Object) []string {
+	ctx, cancel := forRequiredReads(memsize.WithLimit(ctx, jsonsize.SmallLimit))
+	defer cancel()
 	req.Name = deleted.GetName() // A request for a collection has no name.
 	rel := &v1alpha2.Release{}
 	key := client.ObjectKey{Namespace: req.Namespace, Name: deleted.GetLabels()[v1alpha2.TemplateOfLabel]}

@@ -29,6 +29,8 @@ func (w *PolicyWebhook) signDeletion(ctx context.Context, req admission.Request)
 	if isDryRun(req) || sent.DeletionTimestamp != nil {
 		return nil
 	}
+	ctx, cancel := forRequiredReads(ctx)
+	defer cancel()
 	// Invented policies would fill the ConfigMap.
 	if err := w.Live.Get(ctx, client.ObjectKey{Name: sent.Name}, &stored); err != nil || stored.UID != sent.UID {
 		return client.IgnoreNotFound(err)

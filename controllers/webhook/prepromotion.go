@@ -10,7 +10,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"gomodules.xyz/jsonpatch/v2"
 	batchv1 "k8s.io/api/batch/v1"
@@ -28,10 +27,6 @@ import (
 
 // JobPath is the URL path of the webhook for new Jobs.
 const JobPath = "/mutate-batch-v1-job"
-
-// holdTimeout is how long the webhook looks for the Release of a new hook or workload. The API server waits 5 seconds for the
-// webhook, and then lets the Pods start.
-const holdTimeout = 3 * time.Second
 
 // HandleJob signs who creates a Job of an application, and holds it if a jobRef names it. See package hook.
 //
@@ -53,8 +48,8 @@ func (w *Webhook) HandleJob(ctx context.Context, req admission.Request) admissio
 		return admission.Allowed("")
 	}
 	if err != nil {
-		return admission.Denied(fmt.Sprintf("You cannot run Job %s now, because the API server does not say "+
-			"whether it has to wait for an approval: %v.\nTry again.", job.Name, err))
+		return retryLater(fmt.Sprintf("You cannot run Job %s now, because the API server does not say "+
+			"whether it has to wait for an approval: %v.", job.Name, err))
 	}
 	problem := w.findHookProblem(ctx, job)
 	if reference != nil && problem != "" {
@@ -119,7 +114,7 @@ func (w *Webhook) handleHookOfOtherEvent(ctx context.Context, job *batchv1.Job) 
 
 // findHookProblem is hook.Problem. Without an answer about the ServiceAccount, the status shows that problem later.
 func (w *Webhook) findHookProblem(ctx context.Context, job *batchv1.Job) string {
-	ctx, cancel := forOptionalReads(ctx, apiServerTimeout/2)
+	ctx, cancel := forOptionalReads(ctx)
 	defer cancel()
 	account := hook.AccountOf(job)
 	_ = w.Live.Get(ctx, client.ObjectKeyFromObject(account), account)
@@ -162,7 +157,7 @@ func (w *Webhook) checkHooks(ctx context.Context, r *request) error {
 	if w.Live == nil {
 		return nil
 	}
-	ctx, cancel := forOptionalReads(ctx, apiServerTimeout)
+	ctx, cancel := forOptionalReads(ctx)
 	defer cancel()
 	for _, ref := range r.newHookRefs() {
 		job := &batchv1.Job{}

@@ -6,12 +6,14 @@ package webhook
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
 	"strings"
 
 	"gomodules.xyz/jsonpatch/v2"
+	appsv1 "k8s.io/api/apps/v1"
 	batchv1 "k8s.io/api/batch/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -20,6 +22,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/countersign/countersign/api/v1alpha2"
+	"github.com/countersign/countersign/internal/revision/resolved"
 	"github.com/countersign/countersign/internal/server/paging"
 )
 
@@ -66,6 +69,8 @@ func releaseOf(ctx context.Context, live client.Reader, namespace string, ref v1
 	if key == "" {
 		return "", nil
 	}
+	ctx, cancel := forRequiredReads(ctx)
+	defer cancel()
 	list := &metav1.PartialObjectMetadataList{}
 	list.SetGroupVersionKind(v1alpha2.GroupVersion.WithKind("ReleaseList"))
 	limits := paging.Limits{PageSize: releasesAtOnce}
@@ -103,7 +108,7 @@ func (w *Webhook) checkWorkloads(ctx context.Context, r *request) error {
 	if !r.revisionChanged || w.Live == nil {
 		return nil
 	}
-	ctx, cancel := forOptionalReads(ctx, apiServerTimeout)
+	ctx, cancel := forOptionalReads(ctx)
 	defer cancel()
 
 	for _, ref := range r.newReferences() {
@@ -112,11 +117,7 @@ func (w *Webhook) checkWorkloads(ctx context.Context, r *request) error {
 		}
 	}
 
-	oldSpec := inlineSpec(r.old)
-	for _, workload := range inlineSpec(r.new).Workloads {
-		if old := oldSpec.Workload(workload.Name); old != nil && old.Slot(v1alpha2.Blue) == workload.Slot(v1alpha2.Blue) {
-			continue
-		}
+	for _, workload := range r.newWorkloads() {
 		// The operator would create an object with this kind and name.
 		kind := workload.Kind
 		name := workload.Slot(v1alpha2.Blue).ObjectName()
@@ -128,21 +129,55 @@ func (w *Webhook) checkWorkloads(ctx context.Context, r *request) error {
 			return deny("Named", "You cannot add %s to Release %s, because its %s %s belongs to Release %s.\n"+
 				"Give it another name.", workload.Name, r.new.Name, kind, name, owner)
 		}
-		if err := w.checkTakeover(ctx, r, workload.Slot(v1alpha2.Blue), object); err != nil {
-			return err
-		}
 	}
 	return nil
 }
 
-// checkTakeover requires the permission to update an object that an earlier Release has left to its team. The operator would overwrite it,
-// and no diff shows that.
-func (w *Webhook) checkTakeover(ctx context.Context, r *request, slot v1alpha2.Slot, object client.Object) error {
-	isAbandoned := object.GetLabels()[v1alpha2.ReleaseLabel] == "" && v1alpha2.SlotOf(slot.Kind, object.GetLabels()) == slot
-	if !isAbandoned {
+// newWorkloads returns the workloads for which the operator would create other objects than for the previous spec.
+func (r *request) newWorkloads() []resolved.Workload {
+	if !r.revisionChanged {
 		return nil
 	}
-	return w.checkUpdateOfWorkload(ctx, r, v1alpha2.WorkloadSpec{Kind: slot.Kind, Source: object.GetName()})
+	oldSpec := inlineSpec(r.old)
+	return slices.DeleteFunc(inlineSpec(r.new).Workloads, func(workload resolved.Workload) bool {
+		old := oldSpec.Workload(workload.Name)
+		return old != nil && old.Slot(v1alpha2.Blue) == workload.Slot(v1alpha2.Blue)
+	})
+}
+
+// checkTakeovers requires the permission to update an object that an earlier Release has left to its team. The operator would overwrite it,
+// and no diff shows that.
+func (w *Webhook) checkTakeovers(ctx context.Context, r *request) error {
+	if w.Live == nil || r.user == w.OperatorUser {
+		return nil
+	}
+	var steps []reviewStep
+	for _, workload := range r.newWorkloads() {
+		slot := workload.Slot(v1alpha2.Blue)
+		steps = append(steps, func(ctx context.Context, r *request) error { return w.checkTakeover(ctx, r, slot) })
+	}
+	return concurrently(steps...)(ctx, r)
+}
+
+// checkTakeover asks RBAC first, because most users may update any such object. It then needs no read.
+func (w *Webhook) checkTakeover(ctx context.Context, r *request, slot v1alpha2.Slot) error {
+	forbidden := w.checkUpdateOfWorkload(ctx, r, v1alpha2.WorkloadSpec{Kind: slot.Kind, Source: slot.ObjectName()})
+	if _, isDenial := errors.AsType[*denial](forbidden); !isDenial {
+		return forbidden
+	}
+
+	object := &metav1.PartialObjectMetadata{}
+	object.SetGroupVersionKind(appsv1.SchemeGroupVersion.WithKind(string(slot.Kind)))
+	if slot.Kind == v1alpha2.CronJobKind {
+		object.SetGroupVersionKind(batchv1.SchemeGroupVersion.WithKind(string(slot.Kind)))
+	}
+	if err := w.Live.Get(ctx, client.ObjectKey{Namespace: r.new.Namespace, Name: slot.ObjectName()}, object); err != nil {
+		return client.IgnoreNotFound(err)
+	}
+	if isAbandoned := object.Labels[v1alpha2.ReleaseLabel] == "" && v1alpha2.SlotOf(slot.Kind, object.Labels) == slot; isAbandoned {
+		return forbidden
+	}
+	return nil
 }
 
 // checkReference denies an object of another Release. It warns about a missing one, and about runs that a CronJob will miss.

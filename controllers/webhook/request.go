@@ -11,18 +11,19 @@ import (
 	"reflect"
 	"slices"
 	"strings"
+	"sync"
+
+	"gomodules.xyz/jsonpatch/v2"
+	"k8s.io/apimachinery/pkg/labels"
+	"k8s.io/apimachinery/pkg/util/json"
+	"k8s.io/utils/ptr"
+	"sigs.k8s.io/controller-runtime/pkg/webhook/admission"
 
 	"github.com/countersign/countersign/api/v1alpha2"
 	"github.com/countersign/countersign/internal/approval"
 	"github.com/countersign/countersign/internal/approval/identity"
 	"github.com/countersign/countersign/internal/approval/receipt"
 	"github.com/countersign/countersign/internal/text/wording"
-	"gomodules.xyz/jsonpatch/v2"
-	authorizationv1 "k8s.io/api/authorization/v1"
-	"k8s.io/apimachinery/pkg/labels"
-	"k8s.io/apimachinery/pkg/util/json"
-	"k8s.io/utils/ptr"
-	"sigs.k8s.io/controller-runtime/pkg/webhook/admission"
 )
 
 // request is the state of one request to the webhook.
@@ -45,8 +46,8 @@ type request struct {
 	warnings    []string
 	// missing names the new sources that do not exist.
 	missing []string
-	// updatePermissions caches what the user may update.
-	updatePermissions map[authorizationv1.ResourceAttributes]bool
+	// permissions has a *permission for each question to RBAC, so that concurrent steps ask it only once.
+	permissions sync.Map
 }
 
 func newRequest(req admission.Request) (*request, error) {
@@ -62,11 +63,10 @@ func newRequest(req admission.Request) (*request, error) {
 	}
 
 	r := &request{
-		req:               req,
-		user:              req.UserInfo.Username,
-		old:               &v1alpha2.Release{},
-		new:               &v1alpha2.Release{},
-		updatePermissions: map[authorizationv1.ResourceAttributes]bool{},
+		req:  req,
+		user: req.UserInfo.Username,
+		old:  &v1alpha2.Release{},
+		new:  &v1alpha2.Release{},
 	}
 	if err := decodeObjects(req, "Release", r.old, r.new); err != nil {
 		return nil, err

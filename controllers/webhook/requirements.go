@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 
+	authorizationv1 "k8s.io/api/authorization/v1"
+
 	"github.com/countersign/countersign/api/v1alpha2"
 	"github.com/countersign/countersign/internal/approval"
 	"github.com/countersign/countersign/internal/approval/receipt"
@@ -15,7 +17,6 @@ import (
 	"github.com/countersign/countersign/internal/revision/imageref"
 	"github.com/countersign/countersign/internal/revision/speccheck"
 	"github.com/countersign/countersign/internal/server/access"
-	authorizationv1 "k8s.io/api/authorization/v1"
 )
 
 // Permitter reports the RBAC permissions of users. Package access implements it.
@@ -135,12 +136,19 @@ func (w *Webhook) permittedRules(ctx context.Context, r *request, policies []app
 			strings.Join(rbacRules, ", "))
 		return nil, r.namedGroups(policies), nil
 	}
-	for _, rule := range rbacRules {
-		permits, err := w.Access.Permits(ctx, r.rbacUser(), r.new.Namespace, rule)
-		if err != nil {
-			return nil, nil, err
-		}
-		if permits {
+	permits := make([]bool, len(rbacRules))
+	var questions []reviewStep
+	for i, rule := range rbacRules {
+		questions = append(questions, func(ctx context.Context, r *request) (err error) {
+			permits[i], err = w.Access.Permits(ctx, r.rbacUser(), r.new.Namespace, rule)
+			return err
+		})
+	}
+	if err := concurrently(questions...)(ctx, r); err != nil {
+		return nil, nil, err
+	}
+	for i, rule := range rbacRules {
+		if permits[i] {
 			rules = append(rules, rule)
 		}
 	}

@@ -21,16 +21,13 @@ func (w *Webhook) checkRights(ctx context.Context, r *request) error {
 	if r.user == w.OperatorUser {
 		return nil
 	}
-	if err := w.checkOnlyVotesOrMayUpdate(ctx, r); err != nil {
-		return err
-	}
-	return w.checkNewlyNamedObjects(ctx, r)
+	return concurrently(w.checkOnlyVotesOrMayUpdate, w.checkNewServices, w.checkNewWorkloads, w.checkNewHooks)(ctx, r)
 }
 
-// checkNewlyNamedObjects denies a spec that newly names an object which the user may not update. The operator
+// checkNewServices denies a spec that newly names a Service which the user may not update. The operator
 // takes ownership of the Services in a spec before it is approved, and then their owner can no longer change
 // them.
-func (w *Webhook) checkNewlyNamedObjects(ctx context.Context, r *request) error {
+func (w *Webhook) checkNewServices(ctx context.Context, r *request) error {
 	for _, name := range r.newServices() {
 		if r.new.Namespace == metav1.NamespaceDefault && name == "kubernetes" {
 			return deny("Named", "You cannot use Service kubernetes in a Release, because Pods use it to reach the API server.\n"+
@@ -40,11 +37,19 @@ func (w *Webhook) checkNewlyNamedObjects(ctx context.Context, r *request) error 
 			return err
 		}
 	}
+	return nil
+}
+
+func (w *Webhook) checkNewWorkloads(ctx context.Context, r *request) error {
 	for _, ref := range r.newReferences() {
 		if err := w.checkUpdateOfWorkload(ctx, r, ref); err != nil {
 			return err
 		}
 	}
+	return nil
+}
+
+func (w *Webhook) checkNewHooks(ctx context.Context, r *request) error {
 	for _, ref := range r.newHookRefs() {
 		if err := w.checkUpdate(ctx, r, "batch", "jobs", ref.Name); err != nil {
 			return err
@@ -128,20 +133,30 @@ func (w *Webhook) mayUpdate(ctx context.Context, r *request, what authorizationv
 	allObjects.Name = ""
 
 	for _, question := range []authorizationv1.ResourceAttributes{allObjects, what} {
-		allowed, known := r.updatePermissions[question]
-		if !known {
-			var err error
-			allowed, err = w.Access.May(ctx, r.rbacUser(), question)
-			if err != nil {
-				return false, err
-			}
-			r.updatePermissions[question] = allowed
-		}
-		if allowed {
-			return true, nil
+		if allowed, err := w.askOnce(ctx, r, question); allowed || err != nil {
+			return allowed, err
 		}
 	}
 	return false, nil
+}
+
+// permission is the response of RBAC to one question. Its other fields are set when done is closed.
+type permission struct {
+	done    chan struct{}
+	allowed bool
+	err     error
+}
+
+func (w *Webhook) askOnce(ctx context.Context, r *request, question authorizationv1.ResourceAttributes) (bool, error) {
+	entry, isAsked := r.permissions.LoadOrStore(question, &permission{done: make(chan struct{})})
+	p := entry.(*permission)
+	if isAsked {
+		<-p.done
+	} else {
+		defer close(p.done)
+		p.allowed, p.err = w.Access.May(ctx, r.rbacUser(), question)
+	}
+	return p.allowed, p.err
 }
 
 // checkOnlyVotesOrMayUpdate denies changes other than votes and spec.paused by users who have only the verb

@@ -24,7 +24,7 @@ func (w *DeploymentWebhook) handleScale(ctx context.Context, req admission.Reque
 		return allowed
 	}
 
-	ctx, cancel := forOptionalReads(ctx, timeout)
+	ctx, cancel := forOptionalReads(ctx)
 	defer cancel()
 	// A Scale has no labels. A failed read costs only the warning.
 	release, _ := releaseOf(ctx, w.Live, req.Namespace, v1alpha2.ConfigRef{Kind: v1alpha2.Deployment, Name: req.Name})
@@ -39,7 +39,7 @@ func (w *DeploymentWebhook) handleScale(ctx context.Context, req admission.Reque
 func (w *DeploymentWebhook) warnIfReplicasAreOverridden(
 	ctx context.Context, release client.ObjectKey, deployment string, replicas int32,
 ) []string {
-	ctx, cancel := forOptionalReads(ctx, timeout)
+	ctx, cancel := forOptionalReads(ctx)
 	defer cancel()
 	rel := &v1alpha2.Release{}
 	if err := w.Live.Get(ctx, release, rel); err != nil {

@@ -6,7 +6,6 @@ package webhook
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"maps"
 	"reflect"
@@ -25,6 +24,8 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha2"
 	"github.com/countersign/countersign/internal/revision/configcopy"
+	"github.com/countersign/countersign/internal/server/memsize"
+	"github.com/countersign/countersign/internal/text/jsonsize"
 	"github.com/countersign/countersign/internal/text/wording"
 	"github.com/countersign/countersign/internal/workload/servicespec"
 )
@@ -106,7 +107,7 @@ func (w ServiceWebhook) describeWaitingPorts(ctx context.Context, svc *corev1.Se
 		return warning
 	}
 
-	ctx, cancel := forOptionalReads(ctx, apiServerTimeout/2)
+	ctx, cancel := forOptionalReads(ctx)
 	defer cancel()
 	rel := &v1alpha2.Release{}
 	_ = w.Live.Get(ctx, client.ObjectKey{Namespace: svc.Namespace, Name: release}, rel) // without it, the warning names no route
@@ -133,15 +134,14 @@ func (w ServiceWebhook) handleUnownedService(ctx context.Context, req admission.
 	signErr := w.signRoute(ctx, req, stored, admitted)
 
 	var warnings []string
-	var indexErr error
 	// Never take the Pods from a Service that selects another workload.
 	isNew := len(req.OldObject.Raw) == 0
 	if isNew || servicespec.SelectsNothing(stored.Spec.Selector) || (len(stored.Spec.Selector) == 0 && len(sent.Spec.Selector) > 0) {
-		warnings, indexErr = w.withholdSelector(ctx, req.Namespace, admitted.Service)
+		warnings = w.withholdSelector(ctx, req.Namespace, admitted.Service)
 	}
 	warnings = append(warnings, warnOfUnlistedService(ctx, w.Live, req.Namespace, admitted.Service)...)
 	response := admission.Patched("", patchService(sent, admitted.Service)...).WithWarnings(warnings...)
-	return allowConfig(ctx, req, response, errors.Join(signErr, indexErr))
+	return allowConfig(ctx, req, response, signErr)
 }
 
 // patchService returns the operations that change the labels, annotations and spec of a Service from have to want.
@@ -170,13 +170,15 @@ func patchService(have, want *corev1.Service) (operations []jsonpatch.Operation)
 // A user can create a Service with a reserved name, and with a selector that could match any Pod. So withholdSelector moves that
 // selector into an annotation, and makes the Service select nothing until the operator routes it. Without any selector, Kubernetes
 // would keep the EndpointSlices of an earlier Service with this name, whose addresses other Pods can get.
-func (w ServiceWebhook) withholdSelector(ctx context.Context, namespace string, svc *corev1.Service) (warnings []string, err error) {
+func (w ServiceWebhook) withholdSelector(ctx context.Context, namespace string, svc *corev1.Service) (warnings []string) {
 	if svc.Labels[v1alpha2.ReleaseLabel] != "" { // only a backup may have the label
-		return nil, nil
+		return nil
 	}
+	ctx, cancel := forRequiredReads(ctx)
+	defer cancel()
 	var indexes v1alpha2.ReleaseIndexList
 	if err := w.Live.List(ctx, &indexes, client.InNamespace(namespace)); err != nil || len(indexes.Items) == 0 {
-		return nil, err
+		return nil // An admission policy denies a selector that should have been withheld.
 	}
 	release := indexes.Items[0].Promoted[svc.Name]
 	ownSelector, _ := servicespec.Split(svc.Spec.Selector)
@@ -184,13 +186,13 @@ func (w ServiceWebhook) withholdSelector(ctx context.Context, namespace string, 
 		if servicespec.SelectsNothing(svc.Spec.Selector) && ownSelector != nil { // kubectl apply has merged both selectors
 			svc.Spec.Selector = ownSelector
 		}
-		return nil, nil
+		return nil
 	}
 	if ownSelector != nil {
 		svc.Annotations[v1alpha2.SelectorAnnotation] = servicespec.EncodeSelector(ownSelector)
 	}
 	svc.Spec.Selector = v1alpha2.Slot{}.Labels(release)
-	return []string{"Service " + svc.Name + " selects no Pods until Release " + release + " routes it to approved ones"}, nil
+	return []string{"Service " + svc.Name + " selects no Pods until Release " + release + " routes it to approved ones"}
 }
 
 // signRoute gives a Service the receipt that says who changed its ports or its selector. If it cannot sign a change, it removes the earlier
@@ -212,19 +214,16 @@ func (w ServiceWebhook) signRoute(ctx context.Context, req admission.Request, st
 }
 
 // checkReplacement denies a new Release that takes the place of a running Deployment with the same name. Helm and
-// GitOps tools delete that Deployment next, and nothing would serve until approval. If the API server does not
-// respond, it allows the Release.
+// GitOps tools delete that Deployment next, and nothing would serve until approval.
 func (w *Webhook) checkReplacement(ctx context.Context, r *request) error {
 	hasInlineTemplate := r.new.Workloads()[0].Source == ""
-	if !r.isCreate() || !hasInlineTemplate || len(r.new.Spec.Services) == 0 || w.Live == nil {
+	if !r.isCreate() || !hasInlineTemplate || len(r.new.Spec.Services) == 0 || w.Live == nil || r.isSelfTest(w.OperatorUser) {
 		return nil
 	}
-	ctx, cancel := forOptionalReads(ctx, apiServerTimeout)
-	defer cancel()
 
 	deployment := &appsv1.Deployment{}
-	if err := w.Live.Get(ctx, client.ObjectKeyFromObject(r.new), deployment); err != nil {
-		return nil
+	if err := w.Live.Get(memsize.WithLimit(ctx, jsonsize.SmallLimit), client.ObjectKeyFromObject(r.new), deployment); err != nil {
+		return onlyTransient(err)
 	}
 	if deployment.Status.ReadyReplicas == 0 || deployment.DeletionTimestamp != nil {
 		return nil

@@ -9,9 +9,7 @@ import (
 	"reflect"
 	"slices"
 	"strings"
-	"time"
 
-	"github.com/countersign/countersign/api/v1alpha2"
 	"gomodules.xyz/jsonpatch/v2"
 	appsv1 "k8s.io/api/apps/v1"
 	batchv1 "k8s.io/api/batch/v1"
@@ -20,15 +18,12 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/countersign/countersign/api/v1alpha2"
 )
 
-// These limits keep a flood of Releases from causing a flood of requests to the API server.
-const (
-	// maxDryRunBytes is the size of the largest template that gets a dry run.
-	maxDryRunBytes = 32 << 10
-	// apiServerTimeout is how long a step of the review waits for the API server.
-	apiServerTimeout = time.Second
-)
+// maxDryRunBytes is the size of the largest template that gets a dry run. It keeps a flood of Releases from flooding the API server.
+const maxDryRunBytes = 32 << 10
 
 // defaultReplicas sets spec.replicas, because the scale subresource needs it. The schema cannot do that: with
 // spec.workloads, the Deployment sizes a Release that has no replicas of its own.
@@ -54,7 +49,7 @@ func (w *Webhook) checkTemplate(ctx context.Context, r *request) error {
 	if r.old != nil {
 		oldObjects = dryRunObjectsOf(&r.old.Spec)
 	}
-	ctx, cancel := forOptionalReads(ctx, apiServerTimeout)
+	ctx, cancel := forOptionalReads(ctx)
 	defer cancel()
 
 	var problems []string

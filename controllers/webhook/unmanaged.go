@@ -82,7 +82,7 @@ func replacesPods(req admission.Request, sent *anyWorkload) bool {
 // releaseOfRun returns the Release whose CronJob a user triggers manually, or an empty string.
 func (w *Webhook) releaseOfRun(ctx context.Context, namespace string, job *anyWorkload) (release string) {
 	if owner := metav1.GetControllerOfNoCopy(&job.Metadata); owner != nil && owner.Kind == "CronJob" {
-		ctx, cancel := forOptionalReads(ctx, apiServerTimeout)
+		ctx, cancel := forOptionalReads(ctx)
 		defer cancel()
 		cronJob := v1alpha2.ConfigRef{Kind: v1alpha2.CronJobKind, Name: owner.Name}
 		release, _ = releaseOf(ctx, w.Live, namespace, cronJob) // it is only for a warning
@@ -150,7 +150,7 @@ func (w *Webhook) testsActiveVersion(ctx context.Context, req admission.Request,
 	if !isTest || w.Live == nil {
 		return false
 	}
-	ctx, cancel := forOptionalReads(ctx, apiServerTimeout/2)
+	ctx, cancel := forOptionalReads(ctx)
 	defer cancel()
 	for rel, err := range firstReleasesIn(ctx, w.Live, req.Namespace, paging.AnyVersion()) {
 		if err != nil {
@@ -202,7 +202,7 @@ func (w *Webhook) warnOfDeniedFormerWorkloads(ctx context.Context, r *request) e
 	}
 	rules := unmanaged.RulesOf(policies.Items, r.new.Namespace)
 
-	ctx, cancel := forOptionalReads(ctx, apiServerTimeout/2)
+	ctx, cancel := forOptionalReads(ctx)
 	defer cancel()
 	for _, ref := range removed {
 		source := &appsv1.Deployment{}
@@ -225,7 +225,7 @@ func (w *Webhook) describeServicesOf(ctx context.Context, namespace string, temp
 	if template == nil || w.Live == nil {
 		return ""
 	}
-	ctx, cancel := forOptionalReads(ctx, apiServerTimeout/2)
+	ctx, cancel := forOptionalReads(ctx)
 	defer cancel()
 
 	matches := func(selector map[string]string) bool {

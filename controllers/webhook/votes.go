@@ -135,6 +135,8 @@ func (w *Webhook) denyWildcardRole(
 	if w.Access == nil || !approval.LacksRole(policies, subject, vote.User, vote.Groups) {
 		return nil
 	}
+	ctx, cancel := forRequiredReads(ctx)
+	defer cancel()
 	unrestricted, err := w.Access.Unrestricted(ctx, r.rbacUser(), r.new.Namespace)
 	if unrestricted {
 		why := approval.ExplainWildcardRole(r.user, r.new.Namespace)

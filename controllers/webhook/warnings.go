@@ -48,7 +48,7 @@ func (w *Webhook) specWithSources(ctx context.Context, r *request, refs []v1alph
 	if w.Live == nil {
 		return inlineSpec(r.new)
 	}
-	ctx, cancel := forOptionalReads(ctx, apiServerTimeout)
+	ctx, cancel := forOptionalReads(ctx)
 	defer cancel()
 	var objects resolved.Objects
 	size := 0
@@ -69,16 +69,16 @@ func (w *Webhook) specWithSources(ctx context.Context, r *request, refs []v1alph
 // warnOfSource returns the warnings about a change of a Deployment or CronJob in spec.workloads.
 func (w *DeploymentWebhook) warnOfSource(
 	ctx context.Context, req admission.Request, release client.ObjectKey, stored, sent client.Object,
-) ([]string, error) {
+) []string {
 	policies, err := policiesOf(ctx, w.Reader, release.Namespace)
 	if err != nil {
-		return nil, err
+		return nil
 	}
-	ctx, cancel := forOptionalReads(ctx, timeout)
+	ctx, cancel := forOptionalReads(ctx)
 	defer cancel()
 	rel := &v1alpha2.Release{}
 	if err := w.Live.Get(ctx, release, rel); err != nil {
-		return nil, client.IgnoreNotFound(err)
+		return nil // it costs only the warnings
 	}
 	resolveWith := func(source client.Object) resolved.Spec {
 		var objects resolved.Objects
@@ -100,7 +100,7 @@ func (w *DeploymentWebhook) warnOfSource(
 	if notServing != nil && isHelm(req) && ref.Kind == v1alpha2.Deployment {
 		notServing = append(notServing, helmWaitWarning(rel))
 	}
-	return append(warnings, notServing...), nil
+	return append(warnings, notServing...)
 }
 
 // templateWarnings returns the warnings about a spec. old and before are the Release and its spec before the request, and old can
@@ -163,7 +163,7 @@ func (w *Webhook) checkStrategy(ctx context.Context, r *request) error {
 	if !r.revisionChanged || w.Live == nil {
 		return nil
 	}
-	ctx, cancel := forOptionalReads(ctx, apiServerTimeout)
+	ctx, cancel := forOptionalReads(ctx)
 	defer cancel()
 	for _, workload := range inlineSpec(r.new).BlueGreen() {
 		old := inlineSpec(r.old).Workload(workload.Name)

@@ -24,12 +24,14 @@
 package webhook
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"net/http"
 	"slices"
+	"sync"
 	"time"
 
 	admissionv1 "k8s.io/api/admission/v1"
@@ -196,7 +198,7 @@ func (w *Webhook) reviewRelease(ctx context.Context, req admission.Request) (adm
 	}
 	steps, err := w.stepsFor(ctx, r)
 	if err != nil {
-		return admission.Errored(http.StatusInternalServerError, err), "Error"
+		return responseForError(err, http.StatusInternalServerError, "Error")
 	}
 	for _, step := range steps {
 		if err := step(ctx, r); err != nil {
@@ -226,6 +228,29 @@ func (w *Webhook) checkScope(r *request) error {
 // A reviewStep can deny a request, add warnings to it, and change request.annotations.
 type reviewStep func(context.Context, *request) error
 
+// concurrently joins steps with required reads. One after another, they would exceed the timeout on a slow cluster.
+// The result is the first error in the order of the steps. At most one of them may change the request.
+func concurrently(steps ...reviewStep) reviewStep {
+	return func(ctx context.Context, r *request) error {
+		ctx, cancel := forRequiredReads(ctx)
+		defer cancel()
+		errs := make([]error, len(steps))
+		var running sync.WaitGroup
+		for i, step := range steps {
+			running.Go(func() {
+				defer func() { // controller-runtime recovers only in its own goroutine
+					if cause := recover(); cause != nil {
+						errs[i] = fmt.Errorf("panic: %v", cause)
+					}
+				}()
+				errs[i] = step(ctx, r)
+			})
+		}
+		running.Wait()
+		return cmp.Or(errs...)
+	}
+}
+
 // stepsFor lists the steps that review a write to a Release, in their order.
 func (w *Webhook) stepsFor(ctx context.Context, r *request) ([]reviewStep, error) {
 	isFromBackup, err := w.restoresRelease(ctx, r)
@@ -233,14 +258,12 @@ func (w *Webhook) stepsFor(ctx context.Context, r *request) ([]reviewStep, error
 		return nil, err
 	}
 	if isFromBackup { // the operator checks the requirements before a candidate starts
-		return []reviewStep{w.checkSpec, w.checkRights, w.checkReleaseCount, w.restoreRelease}, nil
+		return []reviewStep{w.checkSpec, concurrently(w.checkRights, w.checkReleaseCount), w.restoreRelease}, nil
 	}
 	return []reviewStep{
 		// May this user write this spec?
 		w.checkSpec,
-		w.checkRights,
-		w.checkReleaseCount,
-		w.checkRename,
+		concurrently(w.checkRights, w.checkTakeovers, w.checkReleaseCount, w.checkRename, w.checkReplacement, w.limitRestores),
 
 		// Sign or protect the annotations of Countersign.
 		w.signStatement,
@@ -248,13 +271,11 @@ func (w *Webhook) stepsFor(ctx context.Context, r *request) ([]reviewStep, error
 		w.admitCommands,
 		w.updateAuthors,
 		w.confirmRestore,
-		w.limitRestores,
 
 		// Can the new revision run?
 		w.checkRequirements,
 		w.checkTemplate,
 		w.checkWorkloads,
-		w.checkReplacement,
 		w.checkStrategy,
 		w.checkJobContainers,
 		w.checkHooks,
@@ -318,6 +339,9 @@ func deny(reason, format string, args ...any) error {
 func responseForError(err error, code int32, reason string) (admission.Response, string) {
 	if denied, ok := errors.AsType[*denial](err); ok {
 		return admission.Denied(denied.message), denied.reason
+	}
+	if isTransient(err) {
+		return retryLater(fmt.Sprintf("The API server responds too slowly to review this change: %v.", err)), "Timeout"
 	}
 	return admission.Errored(code, err), reason
 }

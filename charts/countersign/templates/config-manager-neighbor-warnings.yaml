@@ -2,7 +2,8 @@
 ---
 # Copyright The Countersign Authors.
 # SPDX-License-Identifier: Apache-2.0
-# Warns about two objects that do not work with a Release as people expect. It refuses nothing, and is no part of the gate.
+# Warns about the objects beside a Release: a change that has lost its author, and two objects that do not work as people
+# expect. It denies nothing, and is no part of the gate.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -17,7 +18,20 @@ spec:
     namespaceSelector:
       matchLabels:
         admission.countersign.dev/governed: "true"
+    objectSelector:
+      matchExpressions:
+      - {key: countersign.dev/release, operator: DoesNotExist}
     resourceRules:
+    - apiGroups: ["", apps, batch]
+      apiVersions: ["*"]
+      operations: [CREATE, UPDATE]
+      resources: [configmaps, secrets, services, deployments, cronjobs]
+      scope: Namespaced
+    - apiGroups: [batch]
+      apiVersions: ["*"]
+      operations: [CREATE]
+      resources: [jobs]
+      scope: Namespaced
     - apiGroups: [networking.k8s.io]
       apiVersions: ["*"]
       operations: [CREATE]
@@ -29,7 +43,35 @@ spec:
       operations: [CREATE]
       resources: [verticalpodautoscalers]
       scope: Namespaced
+  variables:
+  - name: receipt
+    expression: "object.metadata.?annotations[?'receipts.countersign.dev/config-authors'].orValue('')"
+  - name: oldReceipt
+    expression: "oldObject == null ? '' : oldObject.metadata.?annotations[?'receipts.countersign.dev/config-authors'].orValue('')"
+  # These are the writes whose author the webhook records.
+  - name: hasAuthor
+    expression: >-
+      !request.?dryRun.orValue(false) && !request.userInfo.username.endsWith(':countersign-operator') &&
+      request.namespace != 'countersign-probe' && (request.resource.resource == 'jobs'
+      ? object.metadata.?annotations[?'helm.sh/hook'].orValue('').contains('upgrade') ||
+      object.metadata.?annotations[?'argocd.argoproj.io/hook'].orValue('').matches('Sync\\b')
+      : !(request.resource.resource in ['networkpolicies', 'verticalpodautoscalers']) &&
+      dyn(object).?type.orValue('') != 'helm.sh/release.v1')
+  - name: changesContent
+    expression: >-
+      oldObject == null || ['data', 'binaryData'].exists(k, dyn(object)[?k] != dyn(oldObject)[?k]) ||
+      ['template', 'strategy', 'jobTemplate', 'schedule', 'selector'].exists(k, dyn(object).?spec[?k] != dyn(oldObject).?spec[?k]) ||
+      dyn(object).?spec.?ports.orValue([]).map(p, p.port) != dyn(oldObject).?spec.?ports.orValue([]).map(p, p.port) ||
+      dyn(object).?spec.?ports.orValue([]).map(p, p.targetPort) != dyn(oldObject).?spec.?ports.orValue([]).map(p, p.targetPort)
   validations:
+  # The webhook fails open for these objects, and gives each change a new receipt.
+  - expression: >-
+      !variables.hasAuthor ||
+      (variables.receipt == variables.oldReceipt ? !variables.changesContent : variables.receipt != '')
+    messageExpression: >-
+      'The author of ' + request.kind.kind + ' ' + object.metadata.name + ' is now unknown, because the Countersign webhook ' +
+      'did not respond in time, or could not sign. If a Release uses it, its next version needs one more approval, or ' +
+      'cannot be approved. To avoid that, undo this change and apply it again'
   - expression: "request.resource.resource != 'networkpolicies'"
     message: >-
       The Pods of Releases now accept only the traffic that a NetworkPolicy allows. If no other policy allows the traffic

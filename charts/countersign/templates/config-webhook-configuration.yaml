@@ -337,6 +337,9 @@ webhooks:
     matchExpressions:
     - {key: kubernetes.io/metadata.name, operator: In, values: {{ append . "countersign-probe" | toJson }}}
     {{- end }}
+  objectSelector: # cheaper than the condition, which is about the stored object
+    matchExpressions:
+    - {key: countersign.dev/template-of, operator: Exists}
   matchConditions:
   - name: is-in-a-workloadref
     expression: "oldObject.metadata.?labels[?'countersign.dev/template-of'].hasValue()"

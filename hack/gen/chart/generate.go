@@ -323,7 +323,7 @@ func withCommonLabels(document string) string {
 	return strings.Replace(document, "\nmetadata:\n", "\nmetadata:\n  {{- with .Values.commonLabels }}\n  labels: {{ toJson . }}\n  {{- end }}\n", 1)
 }
 
-const resources = "        resources:\n          requests:\n            cpu: 100m\n            memory: 64Mi\n" +
+const resources = "        resources:\n          requests:\n            cpu: 250m\n            memory: 64Mi\n" +
 	"          limits:\n            memory: 256Mi\n"
 
 // conditions decide by kind which objects the chart installs.

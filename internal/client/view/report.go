@@ -272,9 +272,11 @@ func (w *World) explainVotes(r *Report) {
 
 	r.Policies = summarizePolicies(w.Policies, r.Namespace, w.Now)
 	if what := candidate.UnknownAuthors.Without(v1alpha2.CauseNotCopied, v1alpha2.CauseAutomation); len(what) > 0 {
-		r.Notes = append(r.Notes, fmt.Sprintf("It is unknown who changed %s. "+
-			"Countersign knows an author only if a policy covered namespace %s at the time of the change, "+
-			"and the namespace had the label %s", what, r.Namespace, v1alpha2.GovernedLabel))
+		note := "It is unknown who changed " + what.String()
+		if cause := summary.ExplainUnsignedChange(w.status()); cause != "" {
+			note += ". " + cause
+		}
+		r.Notes = append(r.Notes, note)
 	}
 	r.Notes = append(r.Notes, rotationNotes(candidate.Config)...)
 	if candidate.Halted != nil || w.PoliciesHidden {

@@ -70,8 +70,23 @@ func RollbackSettlesAt(cand *v1alpha2.CandidateStatus) time.Time {
 	return cand.StartTime.Add(rollbackDelay)
 }
 
+// On a slow cluster, a tool needs longer for the rest of its apply, which has up to requestsPerApply requests and admission reviews.
+const (
+	requestsPerApply = 50
+	maxSlowApply     = time.Minute
+)
+
 // WorkloadSettlesAt returns until when a new Deployment or CronJob starts no Pod, because a Release of the same apply may name it.
-func WorkloadSettlesAt(creation time.Time) time.Time { return creation.Add(firstPodsDelay) }
+// latency is how long a request to the API server currently takes.
+func WorkloadSettlesAt(creation time.Time, latency time.Duration) time.Time {
+	return creation.Add(firstPodsDelay + min(requestsPerApply*latency, maxSlowApply))
+}
+
+// ListPrecedesApply reports whether a list of the objects that belong to no Release is too old to say anything about a candidate,
+// which can be nil.
+func ListPrecedesApply(cand *v1alpha2.CandidateStatus, read time.Time) bool {
+	return cand != nil && read.Before(cand.StartTime.Add(-pause))
+}
 
 // UnmanagedWorkloadsAreDueAt returns when the operator has to look at the objects that belong to no Release again. It looks when an apply
 // begins, when it is over, and less often afterward. cand is nil if the status does not have the candidate yet.

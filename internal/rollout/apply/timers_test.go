@@ -55,7 +55,10 @@ func TestTimersKeepTheirPromises(t *testing.T) {
 
 	// A time in the API can be a second early.
 	afterPause := noon.Add(pause + time.Second)
-	if !WorkloadSettlesAt(noon).After(afterPause) || UnmanagedWorkloadsAreDueAt(candidate, afterPause).Sub(afterPause) != pause {
+	if wait := WorkloadSettlesAt(noon, time.Second).Sub(noon); wait < 30*time.Second || WorkloadSettlesAt(noon, time.Hour).Sub(noon) > 2*time.Minute {
+		t.Errorf("on a slow cluster, a new workload waits for %s", wait)
+	}
+	if !WorkloadSettlesAt(noon, 0).After(afterPause) || UnmanagedWorkloadsAreDueAt(candidate, afterPause).Sub(afterPause) != pause {
 		t.Errorf("a pause of %s outlasts a timer", pause)
 	}
 	later := noon.Add(time.Hour)

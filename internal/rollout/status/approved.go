@@ -11,6 +11,7 @@ import (
 	"github.com/countersign/countersign/internal/approval"
 	"github.com/countersign/countersign/internal/approval/authors"
 	"github.com/countersign/countersign/internal/rollout/text"
+	"github.com/countersign/countersign/internal/summary"
 	"github.com/countersign/countersign/internal/workload/servicespec"
 )
 
@@ -175,8 +176,7 @@ func (r *report) configNote() string {
 	if cand != nil && cand.UnknownAuthors.Has(v1alpha2.CauseChanged) {
 		// The message of the verdict mentions the unknown author, so name the object that this author has changed.
 		unknown := cand.UnknownAuthors.Only(v1alpha2.CauseChanged)[0]
-		ref.Kind = unknown.Kind
-		ref.Name = unknown.Name
+		return fmt.Sprintf("%s is new or has changed since the last promotion. %s", unknown, summary.ExplainUnsignedChange(&r.status))
 	}
 	return fmt.Sprintf("%s %s is new or has changed since the last promotion", ref.Kind, ref.Name)
 }
