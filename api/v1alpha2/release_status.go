@@ -989,6 +989,8 @@ type ReviewStatus struct {
 	// toSeeFullDiff is a Bash command that prints all changes, with their values.
 	// +kubebuilder:validation:MaxLength=8192
 	ToSeeFullDiff string `json:"toSeeFullDiff"`
+	// summaryInputs is a hash of all inputs of the summary, so that the operator computes it only once.
+	SummaryInputs string `json:"summaryInputs,omitempty" status:"internal"`
 }
 
 // CandidateSize defines how many Pods a candidate should have.

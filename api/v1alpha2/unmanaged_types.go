@@ -113,7 +113,8 @@ type AdoptedPods struct {
 // UnmanagedWorkloadStatus is an object of the same chart or application as a Release that changes without its approval.
 type UnmanagedWorkloadStatus struct {
 	// kind is Deployment, StatefulSet, DaemonSet, CronJob or Job. It can also be Role, RoleBinding,
-	// NetworkPolicy, or the kind of a route, such as Ingress.
+	// NetworkPolicy, or the kind of a route, such as Ingress. With the state Unread, List means that the operator is still
+	// reading all kinds, and Baseline that it was doing so at the last promotion.
 	Kind string `json:"kind"`
 
 	// name is the name of the object. It is empty if the state is Unread.
@@ -140,6 +141,17 @@ type UnmanagedWorkloadStatus struct {
 
 	// changedWith is the digest of the last promoted revision that came with a change of the object. Unset if there is none.
 	ChangedWith string `json:"changedWith,omitempty" status:"internal"`
+}
+
+// These are the kinds of the entries that stand for a whole list.
+const (
+	UnreadList     = "List"
+	UnreadBaseline = "Baseline"
+)
+
+// StandsForList reports whether the entry says that the operator has yet to read the objects of all kinds.
+func (s UnmanagedWorkloadStatus) StandsForList() bool {
+	return s.Kind == UnreadList || s.Kind == UnreadBaseline
 }
 
 // UnmanagedWorkloadState is what has happened to a workload since the last promotion.

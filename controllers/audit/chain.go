@@ -28,21 +28,20 @@ import (
 	"sync"
 	"time"
 
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
 	"github.com/countersign/countersign/api/v1alpha2"
 	"github.com/countersign/countersign/internal/approval/receipt"
 	"github.com/countersign/countersign/internal/approval/record"
 	"github.com/countersign/countersign/internal/server/paging"
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
 const (
-	// writeTimeout limits the requests for one record, because other records wait for them. A promotion waits longer
-	// than this for its record. So if one request gets no answer, the promotions behind it still have time for their own records.
-	writeTimeout = 3 * time.Second
-	// loadTimeout limits the search for the head.
-	loadTimeout = time.Minute
+	// writeTimeout limits the requests for one record, because other records wait for them. It begins after that wait. A timeout
+	// cancels a promotion, so it is only for a request that gets no response at all.
+	writeTimeout = 30 * time.Second
 	// pageSize is the number of objects in one answer of the API server.
 	pageSize = 500
 )
@@ -133,8 +132,6 @@ func (c *Chain) withAppendLock(ctx context.Context, do func() error) error {
 
 // loadIndex reads the metadata of all records, and the content of the last one.
 func (c *Chain) loadIndex(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, loadTimeout)
-	defer cancel()
 
 	var found index
 	kind := &metav1.PartialObjectMetadataList{}

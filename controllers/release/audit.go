@@ -11,17 +11,19 @@ import (
 	"sync"
 	"time"
 
+	corev1 "k8s.io/api/core/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/log"
+
 	"github.com/countersign/countersign/api/v1alpha2"
 	"github.com/countersign/countersign/controllers/release/act"
 	"github.com/countersign/countersign/internal/approval/record"
 	"github.com/countersign/countersign/internal/revision"
+	"github.com/countersign/countersign/internal/rollout"
 	"github.com/countersign/countersign/internal/rollout/effect"
 	"github.com/countersign/countersign/internal/rollout/evidence"
 	"github.com/countersign/countersign/internal/rollout/world"
 	"github.com/countersign/countersign/internal/summary"
-	corev1 "k8s.io/api/core/v1"
-	"sigs.k8s.io/controller-runtime/pkg/client"
-	"sigs.k8s.io/controller-runtime/pkg/log"
 )
 
 // Audit stores the records for auditors.
@@ -33,8 +35,8 @@ type Audit interface {
 }
 
 const (
-	// appendTime limits the wait for one record.
-	appendTime = 5 * time.Second
+	// rollbackPoll is how often a Release that waits for a record looks whether it has to roll back.
+	rollbackPoll = 2 * time.Second
 	// appendDelay is the delay after a record has failed.
 	appendDelay = 2 * time.Second
 	// A deletion continues without its record after that many tries and that much time. Otherwise Countersign could not
@@ -89,7 +91,7 @@ func (r *Reconciler) appendNow(ctx context.Context, w *world.World, a effect.App
 	}
 	rel := &w.Release
 	l := &r.memory.of(rel).ledger
-	err := r.storeRecords(ctx, l, a.Records)
+	err := r.untilRollback(ctx, rel, func(ctx context.Context) error { return r.storeRecords(ctx, l, a.Records) })
 	if err == nil {
 		return nil
 	}
@@ -106,6 +108,44 @@ func (r *Reconciler) appendNow(ctx context.Context, w *world.World, a effect.App
 	return errors.New(err.Error()) // it is no conflict, so the operator backs off
 }
 
+// untilRollback waits for records without a deadline, because a timeout would cancel the promotion, and add another record to the
+// queue. It gives up only if the Release needs its worker for a rollback.
+func (r *Reconciler) untilRollback(ctx context.Context, rel *v1alpha2.Release, store func(context.Context) error) error {
+	if r.Background == nil {
+		return store(ctx)
+	}
+	storing, giveUp := context.WithCancel(ctx)
+	defer giveUp()
+	stored := make(chan error, 1)
+	go func() { stored <- store(storing) }()
+	for {
+		select {
+		case err := <-stored:
+			return err
+		case <-time.After(rollbackPoll):
+			if r.needsRollback(ctx, client.ObjectKeyFromObject(rel)) {
+				giveUp()
+			}
+		}
+	}
+}
+
+// needsRollback decides without an effect. After a failed read, no rollback could begin either.
+func (r *Reconciler) needsRollback(ctx context.Context, release client.ObjectKey) bool {
+	rel := &v1alpha2.Release{}
+	if r.Client.Get(ctx, release, rel) != nil || rel.Status.RollbackTarget() == "" {
+		return false
+	}
+	w, err := r.readWorld(ctx, rel)
+	if err != nil {
+		return false
+	}
+	d := rollout.Decide(w)
+	active := d.Status.Active
+	mayRollBackSoon := isFailing(active) && active.AutomaticRollback == v1alpha2.RollbackPossible
+	return mayRollBackSoon || d.ApplyRequestsRollback || isRollingBack(rel, &d.Status)
+}
+
 // addChangedKeys adds the changed keys of ConfigMaps to the evidence of a switch, which can be nil. A World has only the hashes
 // of ConfigMaps, because their data would not fit into the operator's memory. So this reads the copies that differ.
 func (r *Reconciler) addChangedKeys(ctx context.Context, w *world.World, sw *record.Switch) error {
@@ -118,8 +158,6 @@ func (r *Reconciler) addChangedKeys(ctx context.Context, w *world.World, sw *rec
 		before = &stored.Revision
 	}
 
-	ctx, cancel := context.WithTimeout(ctx, appendTime)
-	defer cancel()
 	data, err := revision.ReadConfigMaps(before, after, func(name string, into *corev1.ConfigMap) error {
 		return r.Live.Get(ctx, client.ObjectKey{Namespace: w.Release.Namespace, Name: name}, into)
 	})
@@ -163,12 +201,13 @@ func (r *Reconciler) storeUnrecorded(ctx context.Context, rel *v1alpha2.Release,
 		return
 	}
 	logger := log.FromContext(ctx)
-	work := func(ctx context.Context) {
+	work := func(ctx context.Context) (requeue bool) {
 		defer l.endClaim()
 		ctx = act.WithReason(log.IntoContext(ctx, logger), "the status has an event that auditors do not have yet")
 		if err := r.storeRecords(ctx, l, missing); err != nil {
 			logger.Error(err, "Cannot store an audit record", "retryAfter", appendDelay.String())
 		}
+		return true
 	}
 	if r.Background != nil {
 		r.Background(client.ObjectKeyFromObject(rel), work)
@@ -226,9 +265,7 @@ func (r *Reconciler) storeRecords(ctx context.Context, l *ledger, records []reco
 		if l.has(next.ID) {
 			continue
 		}
-		ctx, cancel := context.WithTimeout(ctx, appendTime)
 		err := r.Audit.Append(ctx, &next)
-		cancel()
 		act.LogWrite(ctx, "create", "AuditRecord of type "+string(next.Type), err)
 		l.noteResult(next.ID, err, r.Now())
 		if err != nil {

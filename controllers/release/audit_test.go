@@ -13,7 +13,12 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/countersign/countersign/api/v1alpha2"
 	"github.com/countersign/countersign/controllers/audit"
@@ -21,8 +26,6 @@ import (
 	"github.com/countersign/countersign/internal/approval/receipt"
 	"github.com/countersign/countersign/internal/approval/record"
 	"github.com/countersign/countersign/internal/revision/digest"
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	"k8s.io/apimachinery/pkg/types"
 )
 
 // troubled is the real chain, whose API server can refuse records or never answer.
@@ -30,6 +33,7 @@ type troubled struct {
 	release.Audit
 	refuses bool
 	silent  chan struct{}
+	delay   time.Duration
 	full    string
 }
 
@@ -37,6 +41,11 @@ func (c *troubled) WhyFull() string { return c.full }
 func (c *troubled) Append(ctx context.Context, r *record.Record) error {
 	if c.silent != nil {
 		<-c.silent
+	}
+	select {
+	case <-ctx.Done():
+		return ctx.Err()
+	case <-time.After(c.delay):
 	}
 	if c.refuses {
 		return errors.New("etcd is full")
@@ -167,6 +176,62 @@ func TestNoRecordNoPromotion(t *testing.T) {
 	}
 }
 
+func (r *rig) runInBackground() *sync.WaitGroup {
+	background := &sync.WaitGroup{}
+	r.Background = func(_ types.NamespacedName, work func(context.Context) bool) {
+		background.Go(func() { work(r.Context()) })
+	}
+	return background
+}
+
+func TestASlowRecordCancelsNoPromotion(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := newApprovedRig(t, &fakeSelfTest{})
+		defer r.runInBackground().Wait()
+		r.trouble().delay = 10 * time.Minute
+		r.tryFor(4)
+		r.wantsRecords("switch/1")
+		if r.color() != "blue" {
+			t.Errorf("the Service selects %q", r.color())
+		}
+	})
+}
+
+func TestARollbackInterruptsTheWaitForARecord(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := newColorlessRig(t)
+		offer := func(version string) {
+			r.tryFor(3)
+			rel := r.release()
+			rel.Spec.Template.Spec.Containers[0].Image = "v" + version + "@sha256:" + strings.Repeat(version, 64)
+			rel.Generation++
+			r.must(r.Client.Update(r.Context(), rel))
+			r.offer()
+		}
+		offer("2")
+		r.tryFor(3)
+		observed := r.release()
+		observed.Status.Active.CompletionTime = &metav1.Time{Time: r.now}
+		r.must(r.Client.Status().Update(r.Context(), observed))
+		offer("3")
+		active := r.release().Status.Active
+		defer r.runInBackground().Wait()
+		r.trouble().delay = time.Hour
+
+		const requestedAfter = time.Minute + time.Second
+		time.AfterFunc(requestedAfter, func() {
+			r.annotate(func(*v1alpha2.Release) map[string]string {
+				return map[string]string{v1alpha2.RollbackAnnotation: active.Digest}
+			})
+		})
+		began := time.Now()
+		r.tryFor(4)
+		if took := time.Since(began); r.release().Status.Active.Digest != active.Replaced || took < requestedAfter || took > requestedAfter+5*time.Second {
+			t.Errorf("after %s, the status is %+v", took, r.release().Status)
+		}
+	})
+}
+
 func TestPromotionWaitsForCapacity(t *testing.T) {
 	r := newApprovedRig(t, &fakeSelfTest{})
 	chain := r.trouble()
@@ -196,8 +261,7 @@ func TestRollbackWaitsForNoRecord(t *testing.T) {
 
 	chain := r.trouble()
 	chain.silent, chain.refuses, chain.full = make(chan struct{}), true, "no room"
-	var background sync.WaitGroup
-	r.Background = func(_ types.NamespacedName, work func(context.Context)) { background.Go(func() { work(t.Context()) }) }
+	background := r.runInBackground()
 	r.annotate(func(*v1alpha2.Release) map[string]string {
 		return map[string]string{v1alpha2.RollbackAnnotation: second}
 	})

@@ -5,14 +5,11 @@ package release
 
 import (
 	"context"
-	"maps"
 	"slices"
 	"strings"
 	"time"
 
-	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
-	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/controller/priorityqueue"
 	"sigs.k8s.io/controller-runtime/pkg/event"
@@ -20,7 +17,6 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	"github.com/countersign/countersign/api/v1alpha2"
-	"github.com/countersign/countersign/controllers/release/caches"
 	"github.com/countersign/countersign/controllers/release/checks"
 	"github.com/countersign/countersign/controllers/release/observe"
 	"github.com/countersign/countersign/internal/rollout/effect"
@@ -30,6 +26,8 @@ import (
 const (
 	progressPriority = iota
 	votePriority
+	// turnPriority is for a Release that has got its turn, because the next ones wait for it.
+	turnPriority
 	// uncheckedPriority is for a switch whose checks have not started.
 	uncheckedPriority
 	// rollbackPriority is for a rollback, and for each failure that can cause one.
@@ -39,15 +37,8 @@ const (
 // priorityOf returns the priority of the next step of a Release.
 func priorityOf(rel *v1alpha2.Release, st *v1alpha2.ReleaseStatus) int {
 	sw := st.Switch
-	active := st.Active
-	// The annotation of a finished rollback stays, but it then names a revision that is no longer active.
-	request, _ := v1alpha2.ParseRollback(rel.Annotations[v1alpha2.RollbackAnnotation])
-	from := strings.TrimPrefix(request, v1alpha2.IrreversiblePrefix)
-	rollbackIsRequested := active != nil && from != "" && from == active.Digest
-	trafficMovesBack := sw.InFlight() && (sw.Reason == v1alpha2.SwitchRollback || sw.Reason == v1alpha2.SwitchRepair)
-	activeIsFailing := active != nil && (active.UnreadyTime != nil || active.FailureTime != nil)
 	switch {
-	case rollbackIsRequested || trafficMovesBack || activeIsFailing:
+	case isRollingBack(rel, st) || isFailing(st.Active):
 		return rollbackPriority
 	case sw.IsPatchingServices() && len(sw.To.PostPromotion) > 0:
 		return uncheckedPriority
@@ -55,6 +46,21 @@ func priorityOf(rel *v1alpha2.Release, st *v1alpha2.ReleaseStatus) int {
 		return votePriority
 	}
 	return progressPriority
+}
+
+// isRollingBack reports whether a user has requested a rollback, or traffic is moving back.
+func isRollingBack(rel *v1alpha2.Release, st *v1alpha2.ReleaseStatus) bool {
+	// The annotation of a finished rollback stays, but it then names a revision that is no longer active.
+	request, _ := v1alpha2.ParseRollback(rel.Annotations[v1alpha2.RollbackAnnotation])
+	from := strings.TrimPrefix(request, v1alpha2.IrreversiblePrefix)
+	isRequested := st.Active != nil && from != "" && from == st.Active.Digest
+
+	sw := st.Switch
+	return isRequested || (sw.InFlight() && (sw.Reason == v1alpha2.SwitchRollback || sw.Reason == v1alpha2.SwitchRepair))
+}
+
+func isFailing(active *v1alpha2.ActiveStatus) bool {
+	return active != nil && (active.UnreadyTime != nil || active.FailureTime != nil)
 }
 
 // keepPriority keeps an urgent Release in the queue. The queue merges each event with that entry, so the next step is
@@ -69,9 +75,9 @@ func keepPriority(r reconcile.Reconciler) reconcile.Func {
 	}
 }
 
-// withPriority returns a handler that adds the Releases of an object with a priority. before is nil for a new object
+// enqueue returns a handler that adds the Releases of an object with a priority, after their EventDelay. before is nil for a new object
 // and for a generic event, and after is nil for a deleted object.
-func withPriority(find handler.MapFunc, priority func(before, after client.Object) int) handler.EventHandler {
+func (r *Reconciler) enqueue(find handler.MapFunc, priority func(before, after client.Object) int) handler.EventHandler {
 	add := func(ctx context.Context, q requestQueue, before, after client.Object) {
 		var requests []reconcile.Request
 		for _, o := range []client.Object{before, after} {
@@ -79,11 +85,12 @@ func withPriority(find handler.MapFunc, priority func(before, after client.Objec
 				requests = append(requests, find(ctx, o)...)
 			}
 		}
-		options := priorityqueue.AddOpts{Priority: new(priority(before, after))}
-		if onlyReportsProgress(before, after) {
-			options.After = progressDelay
+		for _, request := range slices.Compact(requests) {
+			rel := &v1alpha2.Release{} // If the read fails, fewer events are delayed.
+			_ = r.cache.Get(ctx, request.NamespacedName, rel, client.UnsafeDisableDeepCopy)
+			options := priorityqueue.AddOpts{Priority: new(priority(before, after)), After: EventDelay(rel, before, after)}
+			q.(priorityqueue.PriorityQueue[reconcile.Request]).AddWithOpts(options, request)
 		}
-		q.(priorityqueue.PriorityQueue[reconcile.Request]).AddWithOpts(options, slices.Compact(requests)...)
 	}
 	return handler.Funcs{
 		CreateFunc:  func(ctx context.Context, e event.CreateEvent, q requestQueue) { add(ctx, q, nil, e.Object) },
@@ -93,31 +100,7 @@ func withPriority(find handler.MapFunc, priority func(before, after client.Objec
 	}
 }
 
-// progressDelay is how long an event waits for the next one, if it only says that Kubernetes is still at work.
-const progressDelay = 2 * time.Second
-
-// onlyReportsProgress reports whether an event is about a Pod that is still starting, or a Deployment that is still busy. Such events come
-// in bursts, and each failure or success has an event of its own.
-func onlyReportsProgress(before, after client.Object) bool {
-	switch now := after.(type) {
-	case *corev1.Pod:
-		hasFailed := len(caches.Faults(now)) > 0
-		isAlive := now.Status.Phase == corev1.PodPending || now.Status.Phase == corev1.PodRunning
-		isStarting := isAlive && !hasFailed && !observe.IsReady(now) && podPriority(before, after) == progressPriority
-		return isStarting && now.Labels[v1alpha2.JobLabel] == ""
-	case *appsv1.Deployment:
-		was, existed := before.(*appsv1.Deployment)
-		if !existed || was.Generation != now.Generation || !maps.Equal(was.Annotations, now.Annotations) {
-			return false
-		}
-		wanted := ptr.Deref(now.Spec.Replicas, 0)
-		isBusy := now.Status.Replicas != wanted || now.Status.UpdatedReplicas != wanted || now.Status.AvailableReplicas != wanted
-		return isBusy && now.Status.ReadyReplicas == was.Status.ReadyReplicas && len(now.Status.Conditions) == 0
-	}
-	return false
-}
-
-func deploymentPriority(_, _ client.Object) int { return progressPriority }
+func usualPriority(_, _ client.Object) int { return progressPriority }
 
 // releasePriority is the priority of a changed Release.
 func releasePriority(before, after client.Object) int {
@@ -146,16 +129,17 @@ func podPriority(before, after client.Object) int {
 	return progressPriority
 }
 
-// checkPriority returns the priority of a Release with a new result of a check.
-func checkPriority(runner checks.Runner) func(_, release client.Object) int {
-	return func(_, release client.Object) int {
-		results := runner.Results(client.ObjectKeyFromObject(release))
-		hasFailed := func(r checks.Result) bool {
-			return r.State == v1alpha2.CheckFailed && r.Stage != effect.StagePrecondition
-		}
-		if slices.ContainsFunc(results, hasFailed) {
-			return rollbackPriority
-		}
-		return progressPriority
+// wakePriority is the priority of a Release with a new result of a check, or whose work in the background has ended.
+func (r *Reconciler) wakePriority(_, object client.Object) int {
+	release := client.ObjectKeyFromObject(object)
+	hasFailed := func(result checks.Result) bool {
+		return result.State == v1alpha2.CheckFailed && result.Stage != effect.StagePrecondition
 	}
+	switch {
+	case slices.ContainsFunc(r.Checks.Results(release), hasFailed):
+		return rollbackPriority
+	case r.turns.has(release):
+		return turnPriority
+	}
+	return progressPriority
 }

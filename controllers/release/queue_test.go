@@ -5,6 +5,7 @@ package release
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"strings"
@@ -12,8 +13,6 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/countersign/countersign/api/v1alpha2"
-	"github.com/countersign/countersign/controllers/release/checks"
 	"github.com/go-logr/logr"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -24,6 +23,9 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/controller/priorityqueue"
 	"sigs.k8s.io/controller-runtime/pkg/event"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
+
+	"github.com/countersign/countersign/api/v1alpha2"
+	"github.com/countersign/countersign/controllers/release/checks"
 )
 
 // step is how long each reconcile takes in these tests.
@@ -254,13 +256,14 @@ func TestPriorityOfEvents(t *testing.T) {
 		"a check passes":                     {check: v1alpha2.CheckPassed},
 	} {
 		q := priorityqueue.New[reconcile.Request]("")
-		h := withPriority(releaseItself, releasePriority)
+		r := &Reconciler{cache: noReleases{}, Checks: oneResult{state: tc.check}}
+		h := r.enqueue(releaseItself, releasePriority)
 		if _, isPod := tc.before.(*corev1.Pod); isPod {
-			h = withPriority(byLabel, podPriority)
+			h = r.enqueue(byLabel, podPriority)
 		}
 		switch {
 		case tc.check != "":
-			withPriority(releaseItself, checkPriority(oneResult{state: tc.check})).Generic(t.Context(), event.GenericEvent{Object: plain}, q)
+			r.enqueue(releaseItself, r.wakePriority).Generic(t.Context(), event.GenericEvent{Object: plain}, q)
 		case tc.before == nil:
 			h.Create(t.Context(), event.CreateEvent{Object: tc.after, IsInInitialList: true}, q)
 		case tc.after == nil:
@@ -276,4 +279,11 @@ func TestPriorityOfEvents(t *testing.T) {
 		}
 		q.ShutDown()
 	}
+}
+
+// noReleases is an empty cache.
+type noReleases struct{ client.Reader }
+
+func (noReleases) Get(context.Context, client.ObjectKey, client.Object, ...client.GetOption) error {
+	return errors.New("not found")
 }

@@ -52,6 +52,8 @@ type Reporter interface {
 	Report(rel *v1alpha2.Release, before v1alpha2.ReleaseStatus, events []effect.Event)
 	// CountConflict counts a write that failed because the object had changed.
 	CountConflict()
+	// CountIdleReconcile counts a reconcile that wrote nothing.
+	CountIdleReconcile()
 	// ForgetRelease removes the metrics of a deleted Release.
 	ForgetRelease(release types.NamespacedName)
 }
@@ -83,8 +85,9 @@ type Reconciler struct {
 	SelfTest SelfTester
 	// Audit stores the records for auditors. If it is nil, the operator promotes nothing.
 	Audit Audit
-	// Background runs work in a goroutine, and then requeues the Release. If it is nil, a reconcile does the work itself.
-	Background func(release types.NamespacedName, work func(context.Context))
+	// Background runs work in a goroutine, and requeues the Release if the work asks for that. If it is nil, a reconcile does the
+	// work itself.
+	Background func(release types.NamespacedName, work func(context.Context) (requeue bool))
 	// Hasher hashes the data of ConfigMaps and Secrets. Memory caches these hashes.
 	Hasher configcopy.Hasher
 	Memory *observe.Memory
@@ -102,11 +105,17 @@ type Reconciler struct {
 	// Reporter is optional.
 	Reporter Reporter
 
+	// cache has the Releases for the event handlers, which must not wait for a write or a request.
+	cache  client.Reader
 	memory memory
+	turns  turns
 }
 
 // Reconcile handles one Release: read, decide, confirm, commit, act, report.
 func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reconcile.Result, error) {
+	if r.turns.has(req.NamespacedName) { // It may no longer need its turn.
+		defer r.turns.end(req.NamespacedName)
+	}
 	rel := &v1alpha2.Release{}
 	if err := r.Client.Get(ctx, req.NamespacedName, rel); err != nil {
 		if apierrors.IsNotFound(err) {
@@ -132,14 +141,41 @@ func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 	if r.memory.cacheIsOutdated(&w) {
 		return reconcile.Result{RequeueAfter: conflictDelay}, nil
 	}
-	decision, err := r.confirm(ctx, w, rollout.Decide(w))
+	decision := rollout.Decide(w)
+	switch mayNeedRecord := decision.GateReason() != "" || w.IsDeleting(); {
+	case !mayNeedRecord:
+	case r.takeTurn(req.NamespacedName):
+		defer r.turns.end(req.NamespacedName)
+	case w.IsDeleting():
+		return reconcile.Result{}, nil
+	default:
+		w.Audit.AwaitsTurn = true
+		decision = rollout.Decide(w)
+	}
+	decision, err = r.confirm(ctx, w, decision)
 	if err != nil {
 		return r.handleReadFailure(ctx, rel, err)
 	}
 	r.memory.noteSuccessfulRead(rel)
+	decision.WakeBy(w.ReadAgainAt)
 	result, err := r.carryOut(ctx, rel, &w, decision)
 	result.Priority = new(priorityOf(rel, &decision.Status))
 	return result, err
+}
+
+// takeTurn reports whether a Release may wait for a record now. If not, it is reconciled again when it has its turn.
+func (r *Reconciler) takeTurn(release types.NamespacedName) bool {
+	if r.Background == nil {
+		return true
+	}
+	hasTurn, wait := r.turns.take(release)
+	if wait != nil {
+		r.Background(release, func(ctx context.Context) bool {
+			wait(ctx)
+			return true
+		})
+	}
+	return hasTurn
 }
 
 // readWorld returns everything that a decision depends on.
@@ -155,7 +191,7 @@ func (r *Reconciler) readWorld(ctx context.Context, rel *v1alpha2.Release) (worl
 	}
 	observer := r.newObserver()
 	observer.Written = r.memory.of(rel).written
-	observer.Background = func(read func(context.Context)) {
+	observer.Background = func(read func(context.Context) bool) {
 		if r.Background == nil {
 			read(ctx)
 			return
@@ -179,7 +215,7 @@ func (r *Reconciler) readWorld(ctx context.Context, rel *v1alpha2.Release) (worl
 func (r *Reconciler) newObserver() observe.Observer {
 	return observe.Observer{
 		Client: r.Client, Live: r.Live, Slices: r.Slices, Sources: r.Sources, Verifier: r.Verifier, Hasher: r.Hasher, Memory: r.Memory,
-		Cluster: r.Cluster, People: r.People, Watch: r.Watch,
+		Cluster: r.Cluster, People: r.People, Watch: r.Watch, Now: r.Now,
 	}
 }
 
@@ -194,6 +230,9 @@ func (r *Reconciler) carryOut(
 		return r.retryAfter(err)
 	}
 	r.memory.noteCommit(w, postponed)
+	if r.Reporter != nil && rel.Status.Writes == before.Writes && len(decision.Actions) == 0 {
+		r.Reporter.CountIdleReconcile()
+	}
 
 	// Act.
 	r.Checks.Sync(client.ObjectKeyFromObject(rel), decision.Checks)
@@ -205,8 +244,11 @@ func (r *Reconciler) carryOut(
 		Hasher:     r.Hasher,
 		Now:        r.Now,
 		HookConfig: w.ConfigOfHooks(),
-		Append:     func(ctx context.Context, a effect.Append) error { return r.appendNow(ctx, w, a) },
 		Written:    learned.written,
+		Append: func(ctx context.Context, a effect.Append) error {
+			defer r.turns.end(client.ObjectKeyFromObject(rel))
+			return r.appendNow(ctx, w, a)
+		},
 	}
 	err := actor.Do(ctx, rel, decision.Actions)
 	r.storeUnrecorded(ctx, rel, &decision, err)

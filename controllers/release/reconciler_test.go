@@ -48,6 +48,8 @@ type rig struct {
 	reported []effect.Event
 	refuse   map[string]error
 	now      time.Time
+	// idleReconciles counts those without a write.
+	idleReconciles int
 }
 
 var (
@@ -114,6 +116,7 @@ func (r *rig) Results(types.NamespacedName) []world.CheckResult { return nil }
 func (r *rig) Since() time.Time                                 { return time.Time{} }
 func (r *rig) Forget(types.NamespacedName)                      { r.log = append(r.log, "forget") }
 func (r *rig) CountConflict()                                   { r.log = append(r.log, "conflict") }
+func (r *rig) CountIdleReconcile()                              { r.idleReconciles++ }
 func (r *rig) ForgetRelease(types.NamespacedName)               { r.log = append(r.log, "gone") }
 func (r *rig) Report(_ *v1alpha2.Release, _ v1alpha2.ReleaseStatus, notices []effect.Event) {
 	r.log = append(r.log, fmt.Sprintf("report %d", len(notices)))
@@ -193,6 +196,9 @@ func TestNoWritesWithoutChanges(t *testing.T) {
 	r := newRig(t, objects()...)
 	r.settle()
 	r.wants("sync 0", "report 0")
+	if r.idleReconciles != 1 {
+		t.Errorf("it has counted %d reconciles without a write, want only the last one", r.idleReconciles)
+	}
 }
 
 // After a conflict, the operator soon decides again, and reports nothing.

@@ -99,15 +99,17 @@ func (r *Reconciler) SetupWithManager(ctx context.Context, mgr ctrl.Manager, o O
 
 	r.Client = caches.NewClient(mgr.GetClient(), live)
 	r.Live = live
+	r.cache = mgr.GetCache()
 	r.Slices = foreign
 	r.Sources = sources
 	r.Checks = runner
 	r.Authorizer = authorizer
 	r.Memory = &observe.Memory{}
-	r.Background = func(release types.NamespacedName, work func(context.Context)) {
+	r.Background = func(release types.NamespacedName, work func(context.Context) bool) {
 		go func() {
-			work(ctx)
-			wake(release)
+			if work(ctx) {
+				wake(release)
+			}
 		}()
 	}
 
@@ -133,19 +135,20 @@ func (r *Reconciler) SetupWithManager(ctx context.Context, mgr ctrl.Manager, o O
 	))
 	onlySpec := builder.WithPredicates(predicate.Funcs{UpdateFunc: specChanged})
 	workers := max(1, o.Workers)
+	r.turns.limit = workers / 4
 	labeled := handler.EnqueueRequestsFromMapFunc(byLabel)
 	byEndpoints := handler.EnqueueRequestsFromMapFunc(r.byEndpoints)
 	b := ctrl.NewControllerManagedBy(mgr).
 		Named("release").
-		Watches(&v1alpha2.Release{}, withPriority(releaseItself, releasePriority)).
-		Watches(&appsv1.Deployment{}, withPriority(byLabel, deploymentPriority), builder.WithPredicates(caches.Changed)).
-		Watches(&corev1.Pod{}, withPriority(byLabel, podPriority), builder.WithPredicates(caches.Changed)).
+		Watches(&v1alpha2.Release{}, r.enqueue(releaseItself, releasePriority)).
+		Watches(&appsv1.Deployment{}, r.enqueue(byLabel, usualPriority), builder.WithPredicates(caches.Changed)).
+		Watches(&corev1.Pod{}, r.enqueue(byLabel, podPriority), builder.WithPredicates(caches.Changed)).
 		Watches(&batchv1.Job{}, labeled).
 		Watches(&batchv1.CronJob{}, labeled, builder.WithPredicates(caches.Changed)).
-		Watches(&appsv1.ControllerRevision{}, labeled).
-		Watches(&discoveryv1.EndpointSlice{}, labeled).
+		Watches(&appsv1.ControllerRevision{}, r.enqueue(byLabel, usualPriority)).
+		Watches(&discoveryv1.EndpointSlice{}, r.enqueue(byLabel, usualPriority)).
 		Watches(&policyv1.PodDisruptionBudget{}, handler.EnqueueRequestsFromMapFunc(r.byBudget), specOrLabels).
-		Watches(&corev1.Service{}, handler.EnqueueRequestsFromMapFunc(r.byService)).
+		Watches(&corev1.Service{}, r.enqueue(r.byService, usualPriority)).
 		WatchesMetadata(&corev1.ConfigMap{}, handler.EnqueueRequestsFromMapFunc(r.byConfig(v1alpha2.ConfigMap))).
 		WatchesMetadata(&corev1.ConfigMap{}, handler.EnqueueRequestsFromMapFunc(r.byAttestation)).
 		WatchesMetadata(&corev1.Secret{}, handler.EnqueueRequestsFromMapFunc(r.byConfig(v1alpha2.Secret))).
@@ -155,7 +158,7 @@ func (r *Reconciler) SetupWithManager(ctx context.Context, mgr ctrl.Manager, o O
 		Watches(&v1alpha2.CheckTemplate{}, handler.EnqueueRequestsFromMapFunc(r.allReleases), onlySpec).
 		Watches(&v1alpha2.ReleaseIndex{}, listed).
 		WatchesRawSource(source.Kind[client.Object](foreign, caches.BlankEndpointSlice(), byEndpoints)).
-		WatchesRawSource(source.Channel(changed, withPriority(releaseItself, checkPriority(runner)))).
+		WatchesRawSource(source.Channel(changed, r.enqueue(releaseItself, r.wakePriority))).
 		WithOptions(controller.Options{
 			EnableWarmup:            new(true), // a new leader does not have to list all objects before a rollback
 			MaxConcurrentReconciles: workers,

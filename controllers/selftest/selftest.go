@@ -30,7 +30,10 @@ import (
 	"context"
 	"errors"
 	"maps"
+	"reflect"
+	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -54,8 +57,8 @@ const (
 	retryDelay = 2 * time.Second
 	// settleDelay is the delay after a change of the configuration, because other changes often follow.
 	settleDelay = 100 * time.Millisecond
-	// requestTimeout limits each request.
-	requestTimeout = 3 * time.Second
+	// requestTimeout ends a request that gets no response at all. With a shorter one, a slow cluster would promote nothing.
+	requestTimeout = 30 * time.Second
 	// firstTestTimeout is how long State waits for the first test. Otherwise, each new process would
 	// briefly report an untested gate.
 	firstTestTimeout = time.Second
@@ -104,6 +107,9 @@ type Tester struct {
 	mu           sync.Mutex
 	guards       []*guard
 	lastReported world.SelfTest // the state in the last event
+
+	// matched has the names and versions of the objects in the last comparison that found no difference.
+	matched atomic.Pointer[[]policy.Object]
 }
 
 func (t *Tester) init() {
@@ -137,7 +143,7 @@ func (t *Tester) Try(ctx context.Context) world.SelfTest {
 	if !selfTest.Passed {
 		return selfTest
 	}
-	err := t.compareConfiguration(ctx)
+	err := t.compareChangedConfiguration(ctx)
 	if isFault(err) {
 		return failedSelfTest(guardConfiguration, err)
 	}
@@ -212,13 +218,41 @@ func (t *Tester) testGuards(ctx context.Context) bool {
 
 // compareConfiguration returns a fault if a policy, a binding or the webhook differs from its manifest.
 func (t *Tester) compareConfiguration(ctx context.Context) error {
+	var compared []policy.Object
 	err := t.Manifests.Compare(func(name string, into policy.Object) error {
-		return t.Cache.Get(ctx, client.ObjectKey{Name: name}, into)
+		err := t.Cache.Get(ctx, client.ObjectKey{Name: name}, into)
+		version := blankOf(into)
+		version.SetName(name)
+		version.SetUID(into.GetUID())
+		version.SetResourceVersion(into.GetResourceVersion())
+		compared = append(compared, version)
+		return err
 	})
+	if err == nil {
+		t.matched.Store(&compared)
+	}
 	if errors.As(err, new(policy.Difference)) {
 		return fault{err}
 	}
 	return err
+}
+
+// compareChangedConfiguration is compareConfiguration for each promotion. It has no work if no object has changed since they all matched.
+func (t *Tester) compareChangedConfiguration(ctx context.Context) error {
+	hasChanged := func(matched policy.Object) bool {
+		current := blankOf(matched)
+		err := t.Cache.Get(ctx, client.ObjectKey{Name: matched.GetName()}, current, client.UnsafeDisableDeepCopy)
+		return err != nil || current.GetUID() != matched.GetUID() || current.GetResourceVersion() != matched.GetResourceVersion()
+	}
+	if matched := t.matched.Load(); matched != nil && !slices.ContainsFunc(*matched, hasChanged) {
+		return nil
+	}
+	return t.compareConfiguration(ctx)
+}
+
+// blankOf returns an empty object of the same kind.
+func blankOf(object policy.Object) policy.Object {
+	return reflect.New(reflect.TypeOf(object).Elem()).Interface().(policy.Object)
 }
 
 // checkKeys returns a fault if the trusted keys are missing or not the operator's.

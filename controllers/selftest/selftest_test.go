@@ -18,11 +18,6 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/countersign/countersign/api/v1alpha2"
-	"github.com/countersign/countersign/config/policy"
-	"github.com/countersign/countersign/controllers/signingkey"
-	"github.com/countersign/countersign/internal/approval/receipt"
-	"github.com/countersign/countersign/internal/revision/digest"
 	dto "github.com/prometheus/client_model/go"
 	discoveryv1 "k8s.io/api/discovery/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -34,6 +29,12 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/client/fake"
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
+
+	"github.com/countersign/countersign/api/v1alpha2"
+	"github.com/countersign/countersign/config/policy"
+	"github.com/countersign/countersign/controllers/signingkey"
+	"github.com/countersign/countersign/internal/approval/receipt"
+	"github.com/countersign/countersign/internal/revision/digest"
 )
 
 const operatorUser = "system:serviceaccount:countersign-system:countersign-operator"
@@ -59,6 +60,8 @@ type fixture struct {
 	// time.
 	answer atomicError
 	slow   atomic.Bool
+	// latency is the time of each request.
+	latency atomic.Int64
 }
 
 // atomicError is an error that a test can change while the self-test runs.
@@ -73,7 +76,12 @@ func (w *fixture) answers(ctx context.Context) error {
 		<-ctx.Done()
 		return ctx.Err()
 	}
-	return w.answer.Load()
+	select {
+	case <-ctx.Done():
+		return ctx.Err()
+	case <-time.After(time.Duration(w.latency.Load())):
+		return w.answer.Load()
+	}
 }
 
 func newFixture(t *testing.T) *fixture {
@@ -321,6 +329,19 @@ func TestSlowIsNotBroken(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestASlowAPIServerStopsNoPromotion(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := start(t)
+		w.latency.Store(int64(10 * time.Second))
+		for range 20 {
+			time.Sleep(validFor / 10)
+			if selfTest := w.Try(t.Context()); !selfTest.Passed {
+				t.Fatalf("a promotion gets %+v", selfTest)
+			}
+		}
+	})
 }
 
 // A missing answer neither hides a fault nor clears one.

@@ -17,9 +17,11 @@ import (
 	"github.com/countersign/countersign/internal/rollout/world"
 )
 
-// The status is late by at most startWait while a candidate starts, and by at most switchWait after a promotion.
+// The status is late by at most startWait while a candidate starts, by turnWait while it queues behind other promotions, and by
+// switchWait after its promotion.
 const (
 	startWait  = 5 * time.Second
+	turnWait   = 15 * time.Second
 	switchWait = 2 * time.Second
 )
 
@@ -34,17 +36,20 @@ const (
 func Postpone(in *world.World, d effect.Decision) (later effect.Decision, postponed bool) {
 	was := in.Release.Status
 	later = effect.Decision{Status: was, Checks: d.Checks, WakeAt: d.WakeAt}
-	var until time.Time
+	var wait time.Duration
 	switch {
 	case in.IsDeleting(), d.ApplyRequestsRollback, isStalled(was), isStalled(d.Status):
 	case slices.ContainsFunc(d.Events, func(event effect.Event) bool { return event.Warning }):
 	case onlyCompletesPromotion(was, d):
-		until = was.Switch.StartTime.Add(switchWait)
+		wait = switchWait
+	case in.Audit.AwaitsTurn && len(d.Actions) == 0 && onlyCandidateDiffers(was, d.Status):
+		wait = turnWait
 	case onlyStartsCandidate(was, d):
-		until = cmp.Or(in.PostponedSince, in.Now).Add(startWait)
+		wait = startWait
 		later.Actions = d.Actions
 	}
-	if !in.Now.Before(until) || until.Sub(in.Now) > startWait { // the clock of another leader can be ahead
+	until := cmp.Or(in.PostponedSince, in.Now).Add(wait)
+	if wait == 0 || in.HasPassed(until) {
 		return d, false
 	}
 	later.WakeBy(until)

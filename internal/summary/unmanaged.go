@@ -36,7 +36,9 @@ func DescribeUnmanagedWorkload(workload v1alpha2.UnmanagedWorkloadStatus) string
 func warnOfUnmanagedWorkloads(workloads []v1alpha2.UnmanagedWorkloadStatus) (warnings []string) {
 	var unreadKinds []string
 	for _, workload := range workloads {
-		if workload.State == v1alpha2.WorkloadUnread {
+		if workload.StandsForList() {
+			warnings = append(warnings, "More can have changed without an approval, because the operator is still reading the namespace")
+		} else if workload.State == v1alpha2.WorkloadUnread {
 			unreadKinds = append(unreadKinds, workload.Kind)
 		}
 		if warning := DescribeUnmanagedWorkload(workload); warning != "" {

@@ -7,10 +7,11 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/countersign/countersign/api/v1alpha2"
 	"github.com/prometheus/client_golang/prometheus"
 	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/types"
+
+	"github.com/countersign/countersign/api/v1alpha2"
 )
 
 // These are the triggers of a rollback.
@@ -96,6 +97,11 @@ var (
 		Name: "countersign_votes_total",
 		Help: "Approvals and rejections, by whether they count. If many do not count, see status.votes of the Release for the reasons.",
 	}, []string{"counted"})
+	idleReconciles = prometheus.NewCounter(prometheus.CounterOpts{
+		Name: "countersign_idle_reconciles_total",
+		Help: "Reconciles of Releases that wrote nothing. Compare it with controller_runtime_reconcile_total. If it grows " +
+			"much faster, look for an object that changes all the time",
+	})
 	conflicts = prometheus.NewCounter(prometheus.CounterOpts{
 		Name: "countersign_conflicts_total",
 		Help: "Write conflicts: the API server rejected a write because the object had changed. The operator then reconciles again. If " +
@@ -108,7 +114,7 @@ var (
 func Collectors() []prometheus.Collector {
 	return []prometheus.Collector{
 		phaseGauge, versionGauge, stalledGauge, waitingSinceGauge, overdueReviewsGauge, outdatedSecretsGauge, missingObjectsGauge,
-		transitions, phaseDurations, approvalWaits, switchDurations, rollbacks, breakGlass, votes, conflicts,
+		transitions, phaseDurations, approvalWaits, switchDurations, rollbacks, breakGlass, votes, conflicts, idleReconciles,
 	}
 }
 

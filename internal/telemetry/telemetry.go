@@ -17,12 +17,13 @@ import (
 	"sync"
 	"time"
 
-	"github.com/countersign/countersign/api/v1alpha2"
-	"github.com/countersign/countersign/internal/rollout/effect"
 	"github.com/go-logr/logr"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/tools/events"
+
+	"github.com/countersign/countersign/api/v1alpha2"
+	"github.com/countersign/countersign/internal/rollout/effect"
 )
 
 // noteLimit is the maximum length of an event's note in bytes.
@@ -101,6 +102,9 @@ func (r *Reporter) ForgetRelease(release types.NamespacedName) {
 	r.deleteSeries(release)
 	r.Traces.forgetRelease(release)
 }
+
+// CountIdleReconcile counts a reconcile that wrote nothing.
+func (r *Reporter) CountIdleReconcile() { idleReconciles.Inc() }
 
 // CountConflict counts a write that failed because the object had changed.
 func (r *Reporter) CountConflict() { conflicts.Inc() }

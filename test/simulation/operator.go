@@ -276,6 +276,9 @@ func (o *operator) CountConflict() {
 	o.sim.seen.add("conflicts")
 }
 
+// CountIdleReconcile implements release.Reporter.
+func (o *operator) CountIdleReconcile() {}
+
 // ForgetRelease implements release.Reporter.
 func (o *operator) ForgetRelease(types.NamespacedName) {}
 

@@ -4,11 +4,18 @@
 package simulation
 
 import (
+	"cmp"
+	"reflect"
 	"slices"
 
-	"github.com/countersign/countersign/api/v1alpha2"
 	discoveryv1 "k8s.io/api/discovery/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/event"
+
+	"github.com/countersign/countersign/api/v1alpha2"
+	"github.com/countersign/countersign/controllers/release"
+	"github.com/countersign/countersign/controllers/release/caches"
+	"github.com/countersign/countersign/internal/server/scope"
 )
 
 // catchUp updates the cache, with a different delay for each kind.
@@ -28,12 +35,42 @@ func (o *operator) catchUp() {
 	}
 }
 
-// notified queues the Release for the same changes as SetupWithManager does.
+// notified queues the Release for the same changes as SetupWithManager does, and with its filters and delays.
 func (o *operator) notified(r record) {
 	o.hooks.notified(r)
-	if o.concerns(r.before) || o.concerns(r.after) {
-		o.queue.pending = true
+	if !o.concerns(r.before) && !o.concerns(r.after) {
+		return
 	}
+	before, after := asCached(r.before), asCached(r.after)
+	if before != nil && after != nil && isFilteredKind(r.key.kind) && !caches.Changed.Update(event.UpdateEvent{ObjectOld: before, ObjectNew: after}) {
+		return
+	}
+
+	rel, _ := o.cache.get(o.sim.releaseKey()).(*v1alpha2.Release)
+	if delay := release.EventDelay(cmp.Or(rel, &v1alpha2.Release{}), before, after); delay > 0 {
+		o.queue.wakeAt(o.sim.clock.Add(delay))
+		return
+	}
+	o.queue.pending = true
+}
+
+// isFilteredKind is true for the kinds whose watch has the predicate caches.Changed.
+func isFilteredKind(k kind) bool { return k == kindPod || k == kindDeployment }
+
+var cacheOptions, _ = caches.Options(scope.Scope{}) // its selector is a constant
+
+// asCached returns the fields that the operator's event handlers get of a Pod or of its own Deployment. object can be nil.
+func asCached(object client.Object) client.Object {
+	if object == nil || !isFilteredKind(kindOf(object)) || !labelled(object) {
+		return object
+	}
+	for kind, options := range cacheOptions.ByObject {
+		if reflect.TypeOf(kind) == reflect.TypeOf(object) {
+			trimmed, _ := options.Transform(object.DeepCopyObject()) // it fails only for another type
+			return trimmed.(client.Object)
+		}
+	}
+	return object
 }
 
 func (o *operator) concerns(obj client.Object) bool {

@@ -2662,7 +2662,8 @@ spec:
                     kind:
                       description: |-
                         kind is Deployment, StatefulSet, DaemonSet, CronJob or Job. It can also be Role, RoleBinding,
-                        NetworkPolicy, or the kind of a route, such as Ingress.
+                        NetworkPolicy, or the kind of a route, such as Ingress. With the state Unread, List means that the operator is still
+                        reading all kinds, and Baseline that it was doing so at the last promotion.
                       type: string
                     name:
                       description: name is the name of the object. It is empty if

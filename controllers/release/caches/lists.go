@@ -9,7 +9,6 @@ import (
 	"reflect"
 	"sync"
 	"sync/atomic"
-	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -33,6 +32,8 @@ type Lists struct {
 	// lagging is true once the cache of the API server did not reach a current version. That happens with an etcd that
 	// sends no progress notifications. Then each caller sends a consistent list of its own.
 	lagging atomic.Bool
+	// callers counts the running lists that need the current version.
+	callers atomic.Int32
 }
 
 // List implements client.Reader. Callers share the items of a list without options, and must not change them.
@@ -48,6 +49,11 @@ func (l *Lists) List(ctx context.Context, list client.ObjectList, options ...cli
 	asked := (&client.ListOptions{}).ApplyOptions(options)
 	namesVersion := asked.Raw != nil && asked.Raw.ResourceVersion != ""
 	if namesVersion || asked.Continue != "" || l.lagging.Load() { // later pages have the version of the first one
+		return l.Reader.List(ctx, list, asked)
+	}
+
+	defer l.callers.Add(-1)
+	if isAlone := l.callers.Add(1) == 1; isAlone { // Sharing would only add a request.
 		return l.Reader.List(ctx, list, asked)
 	}
 
@@ -67,9 +73,6 @@ func (l *Lists) List(ctx context.Context, list client.ObjectList, options ...cli
 	}
 	return err
 }
-
-// sharedRequestTimeout is the time limit of a shared request, because one without an answer delays all callers.
-const sharedRequestTimeout = 10 * time.Second
 
 // sharedRequest is the last answer to a request that callers share.
 type sharedRequest struct {
@@ -91,7 +94,7 @@ func (l *Lists) listShared(ctx context.Context, kind client.ObjectList, options 
 	lastBeforeCall := s.started.Load()
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	ctx, cancel := context.WithTimeout(ctx, sharedRequestTimeout)
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), requestTimeout) // The deadline of one caller must not fail the others.
 	defer cancel()
 	if s.number <= lastBeforeCall {
 		s.number = s.started.Add(1)

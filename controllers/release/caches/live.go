@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"reflect"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -28,6 +29,9 @@ const maxObjectBytes = 4 << 20
 // maxReads is the maximum number of reads at the same time.
 const maxReads = 4
 
+// requestTimeout ends a request that gets no response at all, because others wait for it. Callers need no deadline of their own.
+const requestTimeout = 30 * time.Second
+
 // runningReads has an entry for each running read.
 var runningReads = make(chan struct{}, maxReads)
 
@@ -38,11 +42,12 @@ type Live struct{ client.Reader }
 // Get implements client.Reader. If the object is too large, it contains only the metadata that a cache
 // would have, and the error is a RequestEntityTooLarge.
 func (l Live) Get(ctx context.Context, key client.ObjectKey, o client.Object, options ...client.GetOption) error {
-	if err := waitForReadLimit(ctx); err != nil {
+	ctx, end, err := beginRead(ctx)
+	if err != nil {
 		return err
 	}
-	defer func() { <-runningReads }()
-	err := l.Reader.Get(memsize.WithLimit(ctx, jsonsize.ObjectLimit), key, o, options...)
+	defer end()
+	err = l.Reader.Get(memsize.WithLimit(ctx, jsonsize.ObjectLimit), key, o, options...)
 	var metadata metav1.Object = o
 	switch {
 	case errors.Is(err, jsonsize.ErrTooLarge):
@@ -79,21 +84,26 @@ func (l Live) getMetadata(ctx context.Context, key client.ObjectKey, o client.Ob
 
 // List implements client.Reader. Use client.Limit for objects that can be large.
 func (l Live) List(ctx context.Context, list client.ObjectList, options ...client.ListOption) error {
-	if err := waitForReadLimit(ctx); err != nil {
+	ctx, end, err := beginRead(ctx)
+	if err != nil {
 		return err
 	}
-	defer func() { <-runningReads }()
+	defer end()
 	return l.Reader.List(ctx, list, options...)
 }
 
-// waitForReadLimit waits until fewer than maxReads reads run, and adds an entry to runningReads. The caller removes the entry.
-func waitForReadLimit(ctx context.Context) error {
+// beginRead waits until fewer than maxReads reads run. Only then does the requestTimeout begin. The caller calls end after its read.
+func beginRead(ctx context.Context) (_ context.Context, end func(), _ error) {
 	select {
 	case runningReads <- struct{}{}:
-		return nil
 	case <-ctx.Done():
-		return ctx.Err()
+		return nil, nil, ctx.Err()
 	}
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+	return ctx, func() {
+		cancel()
+		<-runningReads
+	}, nil
 }
 
 // BlankConfig returns a ConfigMap or Secret without data, to read one into it. It also stands for an object that is missing.

@@ -6,7 +6,9 @@ package observe
 import (
 	"context"
 	"fmt"
+	"reflect"
 	"slices"
+	"sync"
 	"time"
 
 	appsv1 "k8s.io/api/apps/v1"
@@ -21,6 +23,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha2"
 	"github.com/countersign/countersign/internal/approval"
+	"github.com/countersign/countersign/internal/deadlines"
 	"github.com/countersign/countersign/internal/rollout/apply"
 	"github.com/countersign/countersign/internal/rollout/world"
 	"github.com/countersign/countersign/internal/server/paging"
@@ -30,9 +33,8 @@ import (
 
 // The list of the other objects of a chart is only for the summary, so it gets little memory. All Releases of a namespace share it.
 const (
-	// listingExpiry is the age from which the operator no longer uses a list.
-	listingExpiry  = time.Minute
-	listingTimeout = 15 * time.Second
+	// listingExpiry is how long after its end the operator uses a list.
+	listingExpiry = time.Minute
 	// absentKindMemory is how long the operator does not ask again for a kind that the cluster lacks.
 	absentKindMemory = time.Minute
 )
@@ -42,8 +44,9 @@ var workloadLimits = paging.Limits{PageSize: 32, MaxPages: 4}
 
 // listing has the objects of a namespace that belong to no Release.
 type listing struct {
-	time    time.Time
-	objects []world.UnmanagedWorkload
+	// start and end leave out the wait for the lists of other namespaces.
+	start, end time.Time
+	objects    []world.UnmanagedWorkload
 	// unreadKinds could not be read, or have more objects than workloadLimits allows.
 	unreadKinds []string
 }
@@ -55,26 +58,20 @@ func (o *Observer) findWorkloadsOfApplication(w *world.World) {
 	isPromoted := func(promoted *v1alpha2.RevisionStatus) bool { return promoted.RevisionHash == w.RevisionHash }
 	isHalted := status.Candidate != nil && status.Candidate.Halted != nil && status.Candidate.RevisionHash == w.RevisionHash
 	hasCandidate := !slices.ContainsFunc(status.PromotedRevisions(), isPromoted) && !isHalted
-	w.Application.IsLate = promotionLacksList(w)
-	awaitsChanges := hasCandidate || slices.ContainsFunc(status.UnmanagedWorkloads, isBrokenRoute)
-	needsList := awaitsChanges || w.Application.IsLate
+	needsList := hasCandidate || slices.ContainsFunc(status.UnmanagedWorkloads, awaitsNextList)
 	if !needsList || !approval.AcceptsVotes(w.Policies) || w.IsDeleting() || o.Background == nil {
 		return
 	}
 
-	key := objectKey{namespace: w.Release.Namespace}
-	last, _ := o.Memory.listings.get(key, "")
-	if awaitsChanges && w.HasPassed(apply.UnmanagedWorkloadsAreDueAt(status.Candidate, last.time)) {
-		waitsLong := status.Candidate != nil && w.HasPassed(status.Candidate.StartTime.Add(watchAfter))
-		o.refreshListing(key, w.Now, waitsLong)
+	last, isUsable, due := o.currentListing(w)
+	if hasCandidate && !w.HasPassed(due) {
+		w.ReadAgainAt = deadlines.Earliest(w.ReadAgainAt, due)
 	}
-	_, w.Application.IsBeingRead = o.Memory.runningListings.Load(key)
-	last, _ = o.Memory.listings.get(key, "")
-	beganAfterPromotion := w.Application.IsLate && last.time.Truncate(time.Second).After(status.Active.StartTime.Time)
-	if beganAfterPromotion || w.HasPassed(last.time.Add(listingExpiry)) {
+	if !isUsable {
+		w.Application.IsUnread = true
 		return
 	}
-	w.Application.ReadTime = last.time
+	w.Application.ReadTime = last.start
 	w.Application.UnreadKinds = last.unreadKinds
 	for _, object := range last.objects {
 		// The operator gives the objects in spec.workloads their label only later.
@@ -92,38 +89,83 @@ func (o *Observer) findWorkloadsOfApplication(w *world.World) {
 	}
 }
 
-func isBrokenRoute(route v1alpha2.UnmanagedWorkloadStatus) bool { return route.Problem != "" }
+// awaitsNextList reports whether the operator keeps listing for an entry, even without a candidate.
+func awaitsNextList(entry v1alpha2.UnmanagedWorkloadStatus) bool {
+	return entry.Problem != "" || entry.Kind == v1alpha2.UnreadBaseline
+}
 
-// promotionLacksList reports whether the promotion of the spec can have been faster than the first list.
-func promotionLacksList(w *world.World) bool {
-	active := w.Release.Status.Active
-	if active == nil || active.RevisionHash != w.RevisionHash {
-		return false
+// currentListing returns the last list of the namespace, and when another one is due. It starts a list that is due now.
+func (o *Observer) currentListing(w *world.World) (last listing, isUsable bool, due time.Time) {
+	candidate := w.Release.Status.Candidate
+	key := objectKey{namespace: w.Release.Namespace}
+	last, _ = o.Memory.listings.get(key, "")
+	if w.HasPassed(apply.UnmanagedWorkloadsAreDueAt(candidate, last.start)) {
+		waitsLong := candidate != nil && w.HasPassed(candidate.StartTime.Add(watchAfter))
+		o.refreshListing(key, w.Now, waitsLong)
 	}
-	return len(w.Release.Status.UnmanagedWorkloads) == 0 && !w.HasPassed(active.StartTime.Add(listingTimeout))
+
+	// A list that ends between these two lines only causes a needless reconcile.
+	running, isRunning := o.Memory.runningListings.Load(key)
+	last, _ = o.Memory.listings.get(key, "")
+	isUsable = !w.HasPassed(last.end.Add(listingExpiry)) && !apply.ListPrecedesApply(candidate, last.start)
+
+	due = apply.UnmanagedWorkloadsAreDueAt(candidate, last.start)
+	if isRunning {
+		next := running.(*runningListing)
+		due = apply.UnmanagedWorkloadsAreDueAt(candidate, next.requestTime)
+		o.awaitListing(next, listingWaiter{release: w.Release.Name, onlyIfChanged: isUsable && !w.HasPassed(due)})
+	}
+	return last, isUsable, due
+}
+
+// runningListing is a list that waits for its turn, or is being read.
+type runningListing struct {
+	requestTime time.Time
+	// done is closed at its end. hasChanged then says whether it differs from the list before.
+	done       chan struct{}
+	hasChanged bool
+	waiters    sync.Map // by listingWaiter
+}
+
+type listingWaiter struct {
+	release       string
+	onlyIfChanged bool
+}
+
+// awaitListing causes one reconcile when a list ends, however often a Release asks.
+func (o *Observer) awaitListing(running *runningListing, waiter listingWaiter) {
+	if _, isWaiting := running.waiters.LoadOrStore(waiter, struct{}{}); isWaiting {
+		return
+	}
+	o.Background(func(context.Context) bool {
+		<-running.done
+		return running.hasChanged || !waiter.onlyIfChanged
+	})
 }
 
 // refreshListing reads a namespace in the background, so that no vote and no rollback waits for these lists.
 func (o *Observer) refreshListing(key objectKey, now time.Time, waitsLong bool) {
-	_, isRunning := o.Memory.runningListings.LoadOrStore(key, struct{}{})
-	if isRunning {
+	running := &runningListing{requestTime: now, done: make(chan struct{})}
+	if _, isRunning := o.Memory.runningListings.LoadOrStore(key, running); isRunning {
 		return
 	}
-	o.Background(func(ctx context.Context) {
+	o.Background(func(ctx context.Context) bool {
+		defer close(running.done)
 		defer o.Memory.runningListings.Delete(key)
-		o.Memory.listings.put(key, "", o.listOtherObjects(ctx, key.namespace, now, waitsLong))
+		last, _ := o.Memory.listings.get(key, "")
+		next := o.listOtherObjects(ctx, key.namespace, waitsLong)
+		running.hasChanged = !reflect.DeepEqual(last.objects, next.objects) || !slices.Equal(last.unreadKinds, next.unreadKinds)
+		o.Memory.listings.put(key, "", next)
+		return false // awaitListing wakes the Releases
 	})
 }
 
-func (o *Observer) listOtherObjects(ctx context.Context, namespace string, now time.Time, waitsLong bool) listing {
+func (o *Observer) listOtherObjects(ctx context.Context, namespace string, waitsLong bool) listing {
 	o.Memory.listingTurn.Lock()
 	defer o.Memory.listingTurn.Unlock()
-	// The wait for other namespaces does not count. Otherwise, approvers in a busy cluster would read that the list has failed.
-	ctx, cancel := context.WithTimeout(ctx, listingTimeout)
-	defer cancel()
 
-	result := listing{time: now}
-	period := now.Truncate(absentKindMemory).String()
+	result := listing{start: o.Now()}
+	period := result.start.Truncate(absentKindMemory).String()
 	addKind := func(kind string, list client.ObjectList, selector labels.Selector) {
 		if _, isAbsent := o.Memory.absentKinds.get(objectKey{kind: kind}, period); isAbsent {
 			return
@@ -155,6 +197,7 @@ func (o *Observer) listOtherObjects(ctx context.Context, namespace string, now t
 	for _, kind := range rulekinds.All {
 		addKind(kind.Name, kind.NewList(), labels.Everything())
 	}
+	result.end = o.Now()
 	return result
 }
 
@@ -233,7 +276,19 @@ func describeOtherObject(kind string, object client.Object) world.UnmanagedWorkl
 		Hash:         hash[max(0, len(hash)-shortHashLength):],
 		Backends:     backends,
 		CreationTime: object.GetCreationTimestamp().Time,
+		ChangeTime:   lastChangeOf(object),
 	}
+}
+
+// lastChangeOf returns when a client last changed an object, except for its status and its scale. It is zero if that is unknown.
+// See https://kubernetes.io/docs/reference/using-api/server-side-apply/#field-management
+func lastChangeOf(object client.Object) (last time.Time) {
+	for _, entry := range object.GetManagedFields() {
+		if entry.Subresource == "" && entry.Time != nil && entry.Time.After(last) {
+			last = entry.Time.Time
+		}
+	}
+	return last
 }
 
 // shortHashLength is long enough that an attacker cannot find a changed template with the same hash.

@@ -7,6 +7,8 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -23,51 +25,64 @@ import (
 	"github.com/countersign/countersign/internal/rollout/world"
 )
 
-func TestNoDecisionWaitsForTheOtherObjects(t *testing.T) {
-	rel := release()
-	policy := &v1alpha2.ApprovalPolicy{ObjectMeta: metav1.ObjectMeta{Name: "all"}, Spec: v1alpha2.ApprovalPolicySpec{
-		Namespaces: []string{rel.Namespace}, Rules: []v1alpha2.ApprovalRule{{Name: "qa", RequiredApprovals: 1, Groups: []string{"qa"}}},
-	}}
-	cache := newReader(t, policy)
-	live := newReader(t, &rbacv1.Role{ObjectMeta: metav1.ObjectMeta{Namespace: rel.Namespace, Name: "reader"}})
-	live.broken = "DaemonSet"
-	var pending []func(context.Context)
-	o := observe.Observer{
-		Client: cache, Live: live, Slices: cache, Verifier: receipt.NewVerifier(), Cluster: "c1",
-		Background: func(read func(context.Context)) { pending = append(pending, read) },
+// slowReader needs a minute for each list.
+type slowReader struct{ client.Reader }
+
+func (r slowReader) List(ctx context.Context, list client.ObjectList, options ...client.ListOption) error {
+	select {
+	case <-ctx.Done():
+		return ctx.Err()
+	case <-time.After(time.Minute):
+		return r.Reader.List(ctx, list, options...)
 	}
-	var revisionHash string
-	readAfter := func(wait time.Duration) world.Application {
-		w, err := o.Read(t.Context(), rel, nil, noon.Add(wait))
-		if err != nil {
-			t.Fatal(err)
+}
+
+func TestASlowListCostsOneReconcile(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		rel := release()
+		rel.Status.Candidate = &v1alpha2.CandidateStatus{StartTime: metav1.Now()}
+		cache := newReader(t, &v1alpha2.ApprovalPolicy{ObjectMeta: metav1.ObjectMeta{Name: "all"}, Spec: v1alpha2.ApprovalPolicySpec{
+			Namespaces: []string{rel.Namespace}, Rules: []v1alpha2.ApprovalRule{{Name: "qa", RequiredApprovals: 1, Groups: []string{"qa"}}},
+		}})
+		live := newReader(t, &rbacv1.Role{ObjectMeta: metav1.ObjectMeta{Namespace: rel.Namespace, Name: "reader"}})
+		live.broken = "DaemonSet"
+		var requeues atomic.Int32
+		var background sync.WaitGroup
+		o := observe.Observer{
+			Client: cache, Live: live, Slices: cache, Verifier: receipt.NewVerifier(), Cluster: "c1", Now: time.Now,
+			Background: func(read func(context.Context) bool) {
+				background.Go(func() {
+					if read(t.Context()) {
+						requeues.Add(1)
+					}
+				})
+			},
 		}
-		revisionHash = w.RevisionHash
-		return w.Application
-	}
+		read := func() world.World {
+			began := time.Now()
+			w, err := o.Read(t.Context(), rel, nil, began)
+			if err != nil || time.Since(began) > 0 {
+				t.Fatalf("the decision has waited for %s: %v", time.Since(began), err)
+			}
+			return w
+		}
 
-	readAfter(0)
-	if got := readAfter(0); !got.IsBeingRead || len(pending) != 1 || live.read["DaemonSet"] > 0 {
-		t.Fatalf("it sees %+v, with %d reads in the background and these others: %v", got, len(pending), live.read)
-	}
-	pending[0](t.Context())
-	if got := readAfter(time.Second); len(got.Workloads) != 1 || !slices.Equal(got.UnreadKinds, []string{"DaemonSet"}) || got.IsBeingRead {
-		t.Errorf("it sees %+v, want the Role and the failed read", got)
-	}
-	if got := readAfter(time.Minute); !got.ReadTime.IsZero() || len(pending) != 2 {
-		t.Errorf("after a minute, it sees %+v", got)
-	}
-
-	rel.Status.Active = &v1alpha2.ActiveStatus{StartTime: metav1.NewTime(noon.Add(time.Minute))}
-	rel.Status.Active.RevisionHash = revisionHash
-	pending[1](t.Context())
-	if got := readAfter(time.Minute + time.Second); !got.IsLate || len(got.Workloads) != 1 {
-		t.Errorf("after a promotion that was faster than the list, it sees %+v", got)
-	}
-	rel.Status.Active.StartTime = metav1.NewTime(noon.Add(time.Minute - time.Second))
-	if got := readAfter(time.Minute + time.Second); len(got.Workloads) > 0 {
-		t.Errorf("a list that began after the promotion counts for it: %+v", got)
-	}
+		o.Live = slowReader{live}
+		for range 3 {
+			if w := read(); !w.Application.IsUnread || w.ReadAgainAt.Sub(w.Now) < 5*time.Second {
+				t.Errorf("during the list, it sees %+v, and looks again at %s", w.Application, w.ReadAgainAt)
+			}
+		}
+		background.Wait()
+		o.Live = live
+		if got := read().Application; len(got.Workloads) != 1 || !slices.Equal(got.UnreadKinds, []string{"DaemonSet"}) || requeues.Load() != 1 {
+			t.Errorf("after %d requeues, it sees %+v; want one, the Role, and the failed read", requeues.Load(), got)
+		}
+		background.Wait()
+		if requeues.Load() != 1 {
+			t.Error("an unchanged list has caused a reconcile")
+		}
+	})
 }
 
 func TestWaitingCandidateListsOnlyWhatHasChanged(t *testing.T) {
@@ -78,11 +93,13 @@ func TestWaitingCandidateListsOnlyWhatHasChanged(t *testing.T) {
 			Namespaces: []string{rel.Namespace}, Rules: []v1alpha2.ApprovalRule{{Name: "qa", RequiredApprovals: 1, Groups: []string{"qa"}}},
 		}})
 		live := newReader(t, &appsv1.StatefulSet{ObjectMeta: metav1.ObjectMeta{Namespace: rel.Namespace, Name: "db"}})
+		now := noon
 		changes := make(chan watch.Event)
 		defer close(changes)
 		o := observe.Observer{
 			Client: cache, Live: live, Slices: cache, Verifier: receipt.NewVerifier(), Cluster: "c1",
-			Background: func(read func(context.Context)) { read(t.Context()) },
+			Background: func(read func(context.Context) bool) { read(t.Context()) },
+			Now:        func() time.Time { return now },
 			Watch: func(list client.ObjectList, _ *client.ListOptions) (watch.Interface, error) {
 				if _, isWatched := list.(*appsv1.StatefulSetList); !isWatched {
 					return nil, errors.New("forbidden")
@@ -90,7 +107,6 @@ func TestWaitingCandidateListsOnlyWhatHasChanged(t *testing.T) {
 				return watch.NewProxyWatcher(changes), nil
 			},
 		}
-		now := noon
 		wantsLists := func(seconds, watched, unwatched int) {
 			t.Helper()
 			for range seconds {

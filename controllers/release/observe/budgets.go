@@ -15,7 +15,6 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
 	"sigs.k8s.io/controller-runtime/pkg/client"
-	"sigs.k8s.io/controller-runtime/pkg/log"
 
 	"github.com/countersign/countersign/api/v1alpha2"
 	"github.com/countersign/countersign/controllers/release/caches"
@@ -59,16 +58,17 @@ func (o *Observer) findSharedBudgets(ctx context.Context, w *world.World) error 
 }
 
 // findExclusiveHashes finds the adopted Pods that a budget can leave out by their pod-template-hash. A user can give her ReplicaSet the
-// hash of another team's Pods, which would then lose their budget. A failed read only leaves a hash out, so it delays no rollback.
+// hash of another team's Pods, which would then lose their budget. So a hash is left out until a read succeeds.
 func (o *Observer) findExclusiveHashes(ctx context.Context, w *world.World) {
 	if len(w.SharedBudgets) == 0 || w.Release.Status.Adopted == nil {
 		return
 	}
+	namespace := w.Release.Namespace
 	for _, adopted := range w.Release.Status.Adopted.Deployments {
-		isExclusive, err := o.hasExclusiveHash(ctx, w.Release.Namespace, adopted)
-		if err != nil {
-			log.FromContext(ctx).Error(err, "A PodDisruptionBudget keeps counting the adopted Pods")
-		}
+		q := question{name: adopted.Name, version: adopted.PodTemplateHash, period: w.Now}
+		isExclusive, _ := o.Memory.isExclusive.ask(ctx, o, w, q, func(ctx context.Context) (bool, error) {
+			return o.hasExclusiveHash(ctx, namespace, adopted)
+		})
 		if isExclusive {
 			w.ExclusiveHashes = append(w.ExclusiveHashes, adopted.PodTemplateHash)
 		}

@@ -27,10 +27,8 @@ func (o *Observer) findInjectedConfig(ctx context.Context, w *world.World) {
 }
 
 // isOfApplication reads each version of an object's metadata once from the API server, because the cache drops labels and annotations.
-// The answer is only for a warning, so after an error it is false until the next decision.
+// The result is only for a warning, so it is false until that read succeeds.
 func (o *Observer) isOfApplication(ctx context.Context, w *world.World, ref v1alpha2.ConfigRef) bool {
-	ctx, cancel := context.WithTimeout(ctx, autoscalersTimeout)
-	defer cancel()
 	key := client.ObjectKey{Namespace: w.Release.Namespace, Name: ref.Name}
 	kind := corev1.SchemeGroupVersion.WithKind(string(ref.Kind))
 	cached := &metav1.PartialObjectMetadata{}
@@ -39,17 +37,13 @@ func (o *Observer) isOfApplication(ctx context.Context, w *world.World, ref v1al
 		return false
 	}
 
-	memoryKey := objectKey{key.Namespace, kind.Kind, key.Name}
-	version := versionOf(cached) + "/" + w.Application.Name
-	if isOf, has := o.Memory.isOfApplication.get(memoryKey, version); has {
-		return isOf
-	}
-	metadata := &metav1.PartialObjectMetadata{}
-	metadata.SetGroupVersionKind(kind)
-	if err := o.Live.Get(ctx, key, metadata); err != nil {
-		return false
-	}
-	isOf := application.Of(metadata) == w.Application.Name && !application.IsOfPlatform(metadata)
-	o.Memory.isOfApplication.put(memoryKey, version, isOf)
+	name := w.Application.Name
+	q := question{kind: kind.Kind, name: ref.Name, version: versionOf(cached) + "/" + name}
+	isOf, _ := o.Memory.isOfApplication.ask(ctx, o, w, q, func(ctx context.Context) (bool, error) {
+		metadata := &metav1.PartialObjectMetadata{}
+		metadata.SetGroupVersionKind(kind)
+		err := o.Live.Get(ctx, key, metadata)
+		return application.Of(metadata) == name && !application.IsOfPlatform(metadata), err
+	})
 	return isOf
 }

@@ -41,21 +41,23 @@ type Memory struct {
 	// config has ConfigMaps and Secrets. configOfHooks has those that only a stored hook still has.
 	config, configOfHooks versionCache[configData]
 	// isOfApplication says for each injected ConfigMap and Secret whether it belongs to the Release's application.
-	isOfApplication versionCache[bool]
+	isOfApplication advisory[bool]
 	// hookJobs has the stored hooks, by the UIDs of their Jobs.
 	hookJobs versionCache[hookJob]
 	// servicesInCharts says whether a version of its Helm release has a Service.
-	servicesInCharts versionCache[pruning.Presence]
+	servicesInCharts advisory[pruning.Presence]
 	// dependenciesInCharts has the last answer of a Helm release about a required object, by the UID of that object.
 	dependenciesInCharts versionCache[chartAnswer]
 
-	// No watch reports the following objects, so their version is a period of time.
-	autoscalers  versionCache[[]world.Autoscaler]
-	absentKinds  versionCache[struct{}]
-	isGone       versionCache[bool]
-	dependencies versionCache[world.Dependency]
+	// No watch reports the following objects, so their results are valid for a period of time.
+	autoscalers     advisory[[]world.Autoscaler]
+	isGone          advisory[bool]
+	isExclusive     advisory[bool]
+	dependencies    advisory[world.Dependency]
+	leavingServices advisory[pruning.Presence]
+	absentKinds     versionCache[struct{}]
 
-	// listings has the last list of the other objects in each namespace. runningListings has the key of each list that is being read.
+	// listings has the last list of the other objects in each namespace. runningListings has a *runningListing by its key.
 	listings        versionCache[listing]
 	runningListings sync.Map
 	// listingTurn lets only one of these lists read at a time. The operator runs few concurrent reads, and a rollback needs the others.

@@ -61,8 +61,11 @@ type Observer struct {
 	Hasher configcopy.Hasher
 	// Memory has what earlier Reads have found out. Optional.
 	Memory *Memory
-	// Background runs a read that no decision waits for. If it is nil, the Observer leaves out such reads.
-	Background func(read func(context.Context))
+	// Background runs a read that no decision waits for. Its result says whether the Release needs another reconcile.
+	// If Background is nil, the Observer waits for advisory reads, and does not list the other objects of the namespace.
+	Background func(read func(context.Context) (requeue bool))
+	// Now returns the time for the reads in the background.
+	Now func() time.Time
 	// Watch spares the Observer repeated lists. Optional.
 	Watch WatchFunc
 	// Cluster is the ID of the cluster.
@@ -76,12 +79,18 @@ type Observer struct {
 	index *v1alpha2.ReleaseIndex
 	// audience names the cluster and that ReleaseIndex. The receipt of a change to an object counts only if it has this audience.
 	audience string
+	// endOfAdvisoryWait is zero until the current Read begins an advisory read.
+	endOfAdvisoryWait time.Time
+	// deletionErr is the first failed advisory read for a deleted Release. The deletion has to wait for that read.
+	deletionErr error
 }
 
 // Read reads the state of a Release. Missing objects are part of the result. An error
 // means that a read failed and is worth a retry.
 func (o *Observer) Read(ctx context.Context, rel *v1alpha2.Release, results []checks.Result, now time.Time) (world.World, error) {
 	o.Memory = cmp.Or(o.Memory, &Memory{})
+	o.endOfAdvisoryWait = time.Time{}
+	o.deletionErr = nil
 	w := world.World{Now: now.UTC(), Release: *rel}
 	w.Operator = world.Operator{Cluster: o.Cluster, CheckResults: results}
 	w.People = o.People
@@ -133,7 +142,7 @@ func (o *Observer) Read(ctx context.Context, rel *v1alpha2.Release, results []ch
 		}
 	}
 
-	// These cannot fail. They need the colors and the hash of the revision.
+	// These reads are advisory, so no rollback waits for them. They need the colors and the hash of the revision.
 	o.findIneffectiveAutoscalers(ctx, &w)
 	o.findPrunedObjects(ctx, &w)
 	o.readDependencies(ctx, &w)
@@ -141,7 +150,7 @@ func (o *Observer) Read(ctx context.Context, rel *v1alpha2.Release, results []ch
 	o.findDroppedServices(ctx, &w)
 	o.findWorkloadsOfApplication(&w)
 	o.findInjectedConfig(ctx, &w)
-	return w, nil
+	return w, o.deletionErr
 }
 
 // dropServicesOfAbsentWorkloads reads nothing. Only the Services show which workloads they belong to.

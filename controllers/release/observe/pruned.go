@@ -51,28 +51,22 @@ func (o *Observer) findPrunedObjects(ctx context.Context, w *world.World) {
 	}
 }
 
-// isGone reports whether an object is deleted. The answer is only for a warning, so after an error it stays as the status has it.
+// isGone reports whether an object is deleted. Until a read succeeds, that stays as the status has it.
 func (o *Observer) isGone(ctx context.Context, w *world.World, object v1alpha2.RequiredObject) bool {
 	key := client.ObjectKey{Namespace: w.Release.Namespace, Name: object.Name}
-	memoryKey := objectKey{key.Namespace, object.Kind, key.Name}
-	period := w.Now.Truncate(prunedMemory).String()
-	if isGone, has := o.Memory.isGone.get(memoryKey, period); has {
-		return isGone
-	}
-
-	ctx, cancel := context.WithTimeout(ctx, autoscalersTimeout)
-	defer cancel()
-	metadata := &metav1.PartialObjectMetadata{}
-	metadata.SetGroupVersionKind(corev1.SchemeGroupVersion.WithKind(object.Kind))
-	err := o.Live.Get(ctx, key, metadata)
-	if client.IgnoreNotFound(err) != nil {
+	kind := corev1.SchemeGroupVersion.WithKind(object.Kind)
+	q := question{kind: object.Kind, name: object.Name, version: w.RevisionHash, period: w.Now.Truncate(prunedMemory)}
+	isGone, isKnown := o.Memory.isGone.ask(ctx, o, w, q, func(ctx context.Context) (bool, error) {
+		metadata := &metav1.PartialObjectMetadata{}
+		metadata.SetGroupVersionKind(kind)
+		err := o.Live.Get(ctx, key, metadata)
+		// A PersistentVolumeClaim stays while Pods use it, but no new Pod can use it after its deletion.
+		return apierrors.IsNotFound(err) || metadata.DeletionTimestamp != nil, client.IgnoreNotFound(err)
+	})
+	if !isKnown {
 		object.Missing = true
 		return slices.Contains(w.Release.Status.RequiredObjects, object)
 	}
-
-	// A PersistentVolumeClaim stays while Pods use it, but no new Pod can use it after its deletion.
-	isGone := apierrors.IsNotFound(err) || metadata.DeletionTimestamp != nil
-	o.Memory.isGone.put(memoryKey, period, isGone)
 	return isGone
 }
 
@@ -90,34 +84,54 @@ func (o *Observer) readDependencies(ctx context.Context, w *world.World) {
 		}
 	}
 
-	ctx, cancel := context.WithTimeout(ctx, autoscalersTimeout) // A rollback must not wait for these reads.
-	defer cancel()
 	for _, name := range names {
-		key := objectKey{w.Release.Namespace, name.Kind, w.Release.Name + "/" + name.Name}
-		isNeeded := w.NeedsObject(status, name) && !w.IsDeleting()
-		period := prunedMemory
-		if isNeeded {
-			period = dependencyMemory
-		}
-		version := fmt.Sprint(w.RevisionHash, isNeeded, w.Now.Truncate(period))
-		object, isKnown := o.Memory.dependencies.get(key, version)
-		if !isKnown {
-			object = o.readDependency(ctx, w.Release.Namespace, name)
-		}
-		if !isKnown && !isNeeded {
-			object.Presence, object.UsedBy = o.findDependencyInChart(ctx, w, key, object)
-		}
-
-		awaitsWrite := len(object.Marks.Added) > 0
-		if isNeeded {
-			awaitsWrite = object.Marks.Addition() != nil
-		}
-		if object.IsUnread || awaitsWrite {
-			version = ""
-		}
-		o.Memory.dependencies.put(key, version, object)
-		w.Dependencies = append(w.Dependencies, object)
+		w.Dependencies = append(w.Dependencies, o.askAboutDependency(ctx, w, name))
 	}
+}
+
+func (o *Observer) askAboutDependency(ctx context.Context, w *world.World, name world.ObjectName) world.Dependency {
+	isNeeded := w.NeedsObject(&w.Release.Status, name) && !w.IsDeleting()
+	period := prunedMemory
+	if isNeeded {
+		period = dependencyMemory
+	}
+	q := question{kind: name.Kind, name: name.Name, version: fmt.Sprint(w.RevisionHash, isNeeded), period: w.Now.Truncate(period)}
+	release := client.ObjectKeyFromObject(&w.Release)
+	isInSpec := slices.Contains(world.ObjectsThatPodsNeed(w.Spec), name)
+	key := q.keyFor(w)
+	chartVersion := fmt.Sprint(w.RevisionHash, w.IsDeleting(), w.Now.Truncate(dependencyMemory))
+
+	object, isKnown := o.Memory.dependencies.ask(ctx, o, w, q, func(ctx context.Context) (world.Dependency, error) {
+		object, err := o.readDependency(ctx, release.Namespace, name)
+		if err != nil || isNeeded {
+			return object, err
+		}
+		isDeletedOrKeptByTeam := len(object.Marks.Wanted) == 0
+		if isDeletedOrKeptByTeam || isInSpec {
+			object.Presence = pruning.MayRemain
+			return object, nil
+		}
+		inChart, _ := o.Memory.dependenciesInCharts.get(key, object.UID)
+		if inChart.version != chartVersion {
+			inChart = o.findDependencyInChart(ctx, release, object, inChart, chartVersion)
+			o.Memory.dependenciesInCharts.put(key, object.UID, inChart)
+		}
+		object.Presence = inChart.presence
+		object.UsedBy = inChart.usedBy
+		return object, nil
+	})
+	if !isKnown {
+		return world.Dependency{ObjectName: name, IsUnread: true}
+	}
+
+	awaitsWrite := len(object.Marks.Added) > 0
+	if isNeeded {
+		awaitsWrite = object.Marks.Addition() != nil
+	}
+	if awaitsWrite {
+		o.Memory.dependencies.forget(w, q)
+	}
+	return object
 }
 
 // chartAnswer is a result of findDependencyInChart. It is valid for one version, which includes a period of time.
@@ -129,33 +143,22 @@ type chartAnswer struct {
 // findDependencyInChart asks whether Helm has left behind an object that no revision needs, and who else uses it. If a read fails, the
 // last answer stays, so that the warning does not come and go.
 func (o *Observer) findDependencyInChart(
-	ctx context.Context, w *world.World, key objectKey, object world.Dependency,
-) (presence pruning.Presence, usedBy string) {
-	isDeletedOrKeptByTeam := len(object.Marks.Wanted) == 0
-	if isDeletedOrKeptByTeam || slices.Contains(world.ObjectsThatPodsNeed(w.Spec), object.ObjectName) {
-		return pruning.MayRemain, ""
-	}
-	version := fmt.Sprint(w.RevisionHash, w.IsDeleting(), w.Now.Truncate(dependencyMemory))
-	last, _ := o.Memory.dependenciesInCharts.get(key, object.UID)
-	if last.version == version {
-		return last.presence, last.usedBy
-	}
-
-	var err error
-	presence = o.findInHelmRelease(ctx, w.Release.Namespace, object.ObjectName, object.Marks)
+	ctx context.Context, release client.ObjectKey, object world.Dependency, last chartAnswer, version string,
+) chartAnswer {
+	presence, err := o.findInHelmRelease(ctx, release.Namespace, object.ObjectName, object.Marks)
+	var usedBy string
 	if presence == pruning.Gone || presence == pruning.Uninstalled {
-		usedBy, err = o.findOtherUser(ctx, &w.Release, object.ObjectName)
+		usedBy, err = o.findOtherUser(ctx, release, object.ObjectName)
 	}
-	if presence == pruning.Unread || err != nil {
-		return last.presence, last.usedBy
+	if err != nil {
+		return last
 	}
-	o.Memory.dependenciesInCharts.put(key, object.UID, chartAnswer{presence: presence, usedBy: usedBy, version: version})
-	return presence, usedBy
+	return chartAnswer{presence: presence, usedBy: usedBy, version: version}
 }
 
 // findOtherUser names a workload outside the Release whose Pods use an object, or returns an empty string. It looks at the first 500 Pods
 // only, so the warning also asks its reader to check.
-func (o *Observer) findOtherUser(ctx context.Context, rel *v1alpha2.Release, name world.ObjectName) (string, error) {
+func (o *Observer) findOtherUser(ctx context.Context, rel client.ObjectKey, name world.ObjectName) (string, error) {
 	limits := paging.Limits{PageSize: podsAtOnce, MaxPages: 10}
 	for pod, err := range paging.List[*corev1.Pod](ctx, o.Live, &corev1.PodList{}, limits, client.InNamespace(rel.Namespace)) {
 		if errors.Is(err, paging.ErrIncomplete) {
@@ -172,18 +175,18 @@ func (o *Observer) findOtherUser(ctx context.Context, rel *v1alpha2.Release, nam
 }
 
 // readDependency returns no marks for an object that is deleted, or that must not get any.
-func (o *Observer) readDependency(ctx context.Context, namespace string, name world.ObjectName) world.Dependency {
+func (o *Observer) readDependency(ctx context.Context, namespace string, name world.ObjectName) (world.Dependency, error) {
 	metadata := &metav1.PartialObjectMetadata{}
 	metadata.SetGroupVersionKind(corev1.SchemeGroupVersion.WithKind(name.Kind))
 	err := o.Live.Get(ctx, client.ObjectKey{Namespace: namespace, Name: name.Name}, metadata)
 	if err != nil || metadata.DeletionTimestamp != nil {
-		return world.Dependency{ObjectName: name, IsUnread: client.IgnoreNotFound(err) != nil}
+		return world.Dependency{ObjectName: name}, client.IgnoreNotFound(err)
 	}
 	marks := pruning.MarksOf(metadata)
 	if marks.Tool == application.Flux {
 		marks.Wanted = nil
 	}
-	return world.Dependency{ObjectName: name, UID: string(metadata.UID), Marks: marks}
+	return world.Dependency{ObjectName: name, UID: string(metadata.UID), Marks: marks}, nil
 }
 
 // findPrunedServices asks whether the tools still have the marked Services that the Release no longer needs. See package pruning.
@@ -198,7 +201,13 @@ func (o *Observer) findPrunedServices(ctx context.Context, w *world.World) {
 		svc.Presence = pruning.MayRemain
 		switch svc.Marks.Tool {
 		case application.Helm:
-			svc.Presence = o.findInHelmRelease(ctx, w.Release.Namespace, world.ObjectName{Kind: effect.Service, Name: svc.Name}, svc.Marks)
+			namespace := w.Release.Namespace
+			name := world.ObjectName{Kind: effect.Service, Name: svc.Name}
+			marks := svc.Marks
+			q := question{kind: name.Kind, name: name.Name, version: svc.UID + w.RevisionHash, period: w.Now}
+			svc.Presence, _ = o.Memory.leavingServices.ask(ctx, o, w, q, func(ctx context.Context) (pruning.Presence, error) {
+				return o.findInHelmRelease(ctx, namespace, name, marks)
+			})
 		case application.Flux: // It forgets an object that it does not prune.
 			hasNoPods := w.HasLostItsBackend(active, svc) && svc.UnmanagedWorkload == ""
 			if hasNoPods {
@@ -208,37 +217,36 @@ func (o *Observer) findPrunedServices(ctx context.Context, w *world.World) {
 	}
 }
 
-// findInHelmRelease looks for an object in the current version of its Helm release. A rollback must not wait for this read, so an
-// error only leaves the question open.
-func (o *Observer) findInHelmRelease(ctx context.Context, namespace string, object world.ObjectName, marks pruning.Marks) pruning.Presence {
+// findInHelmRelease looks for an object in the current version of its Helm release.
+func (o *Observer) findInHelmRelease(
+	ctx context.Context, namespace string, object world.ObjectName, marks pruning.Marks,
+) (pruning.Presence, error) {
 	if marks.Tool != application.Helm {
-		return pruning.MayRemain
+		return pruning.MayRemain, nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, autoscalersTimeout)
-	defer cancel()
 	all, err := o.listHelmVersions(ctx, namespace, marks.Application)
 	if err != nil {
-		return pruning.Unread
+		return pruning.Unread, err
 	}
 	if helmrelease.IsUninstalled(all) {
-		return pruning.Uninstalled
+		return pruning.Uninstalled, nil
 	}
 	current := helmrelease.Current(all)
 	if current == nil {
-		return pruning.MayRemain
+		return pruning.MayRemain, nil
 	}
 	return o.findInHelmVersion(ctx, current, object)
 }
 
-func (o *Observer) findInHelmVersion(ctx context.Context, version client.Object, object world.ObjectName) pruning.Presence {
+func (o *Observer) findInHelmVersion(ctx context.Context, version client.Object, object world.ObjectName) (pruning.Presence, error) {
 	secret := &corev1.Secret{}
 	if err := o.Live.Get(ctx, client.ObjectKeyFromObject(version), secret); err != nil {
-		return pruning.Unread
+		return pruning.Unread, err
 	}
 	if helmrelease.MayHave(secret.Data, object.Kind, object.Name) {
-		return pruning.MayRemain
+		return pruning.MayRemain, nil
 	}
-	return pruning.Gone
+	return pruning.Gone, nil
 }
 
 // listHelmVersions lists the metadata of a Helm release's Secrets.
@@ -263,8 +271,6 @@ func secretMetadata() *metav1.PartialObjectMetadataList {
 
 // findDroppedServices finds the listed Services that an upgrade has removed from their chart. It reads each finished upgrade once.
 func (o *Observer) findDroppedServices(ctx context.Context, w *world.World) {
-	ctx, cancel := context.WithTimeout(ctx, autoscalersTimeout)
-	defer cancel()
 	for i := range w.Services {
 		svc := &w.Services[i]
 		isKeptFromHelm := svc.Marks.Tool == application.Helm && len(svc.Marks.Added) > 0
@@ -279,12 +285,11 @@ func (o *Observer) findDroppedServices(ctx context.Context, w *world.World) {
 			continue
 		}
 
-		key := objectKey{w.Release.Namespace, effect.Service, svc.Name}
-		presence, isKnown := o.Memory.servicesInCharts.get(key, versionOf(current))
-		if !isKnown || presence == pruning.Unread {
-			presence = o.findInHelmVersion(ctx, current, world.ObjectName{Kind: effect.Service, Name: svc.Name})
-			o.Memory.servicesInCharts.put(key, versionOf(current), presence)
-		}
+		name := world.ObjectName{Kind: effect.Service, Name: svc.Name}
+		q := question{kind: name.Kind, name: name.Name, version: versionOf(current)}
+		presence, _ := o.Memory.servicesInCharts.ask(ctx, o, w, q, func(ctx context.Context) (pruning.Presence, error) {
+			return o.findInHelmVersion(ctx, current, name)
+		})
 		svc.IsDroppedByChart = presence == pruning.Gone
 	}
 }

@@ -57,9 +57,9 @@ func TestAClaimIsGoneIfTheCurrentHelmVersionLacksIt(t *testing.T) {
 	} {
 		live := fake.NewClientBuilder().WithObjects(helmVersion(t, 1, "superseded", c.earlier), helmVersion(t, 2, c.status, c.current)).Build()
 		claim := world.ObjectName{Kind: "PersistentVolumeClaim", Name: "data"}
-		got := (&Observer{Live: live}).findInHelmRelease(t.Context(), "prod", claim, pruning.Marks{Tool: application.Helm, Application: "shop"})
-		if got != c.want {
-			t.Errorf("%s: the presence is %d, want %d", name, got, c.want)
+		got, err := (&Observer{Live: live}).findInHelmRelease(t.Context(), "prod", claim, pruning.Marks{Tool: application.Helm, Application: "shop"})
+		if got != c.want || err != nil {
+			t.Errorf("%s: the presence is %d (%v), want %d", name, got, err, c.want)
 		}
 	}
 }

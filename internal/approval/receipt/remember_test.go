@@ -8,23 +8,29 @@ import (
 	"testing"
 )
 
-// A signature that was valid once is valid for no other key and no other data.
-func TestRememberedSignatures(t *testing.T) {
+// An envelope that was valid once is valid for no other key set and no other type.
+func TestRememberedEnvelopes(t *testing.T) {
 	public, private, _ := ed25519.GenerateKey(nil)
 	other, _, _ := ed25519.GenerateKey(nil)
-	data := []byte("approve")
-	signature := ed25519.Sign(private, data)
+	envelope, err := NewSigner(private).SignDeletions(t.Context(), Deletions{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	open := func(key ed25519.PublicKey, payloadType, envelope string) error {
+		_, err := openEnvelope([]ed25519.PublicKey{key}, payloadType, envelope)
+		return err
+	}
 	for range 2 {
-		if err := verifyingKey(public).Verify(t.Context(), data, signature); err != nil {
+		if err := open(public, DeletionsPayloadType, envelope); err != nil {
 			t.Fatal(err)
 		}
 		for name, err := range map[string]error{
-			"key":       verifyingKey(other).Verify(t.Context(), data, signature),
-			"data":      verifyingKey(public).Verify(t.Context(), []byte("reject"), signature),
-			"signature": verifyingKey(public).Verify(t.Context(), data, make([]byte, len(signature))),
+			"key":  open(other, DeletionsPayloadType, envelope),
+			"type": open(public, AuthorsPayloadType, envelope),
+			"text": open(public, DeletionsPayloadType, envelope[:len(envelope)-4]),
 		} {
 			if err == nil {
-				t.Errorf("the signature is valid with another %s", name)
+				t.Errorf("the envelope is valid with another %s", name)
 			}
 		}
 	}

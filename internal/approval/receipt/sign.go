@@ -16,7 +16,6 @@ import (
 	"sync/atomic"
 
 	"github.com/secure-systems-lab/go-securesystemslib/dsse"
-	"k8s.io/utils/lru"
 )
 
 // KeyID returns the ID of a public key in envelopes. It is the first 16 hex digits of the key's
@@ -127,26 +126,10 @@ func (k signingKey) KeyID() (string, error) {
 
 type verifyingKey ed25519.PublicKey
 
-// Each decision reads the same receipts, so verifiedSignatures remembers the signatures that were valid recently.
-// An entry includes the public key. So the entry has no effect after that key is no longer trusted.
-var verifiedSignatures = lru.New(4096)
-
-// signatureCacheKey has the hashes of everything that a verification depends on.
-type signatureCacheKey struct{ key, data, signature [sha256.Size]byte }
-
 func (k verifyingKey) Verify(_ context.Context, data, sig []byte) error {
-	entry := signatureCacheKey{
-		key:       sha256.Sum256(k),
-		data:      sha256.Sum256(data),
-		signature: sha256.Sum256(sig),
-	}
-	if _, known := verifiedSignatures.Get(entry); known {
-		return nil
-	}
 	if len(k) != ed25519.PublicKeySize || !ed25519.Verify(ed25519.PublicKey(k), data, sig) {
 		return errors.New("wrong signature")
 	}
-	verifiedSignatures.Add(entry, nil)
 	return nil
 }
 

@@ -7,6 +7,7 @@ import (
 	"bytes"
 	"context"
 	"crypto/ed25519"
+	"crypto/sha256"
 	"encoding/base64"
 	"encoding/json"
 	"errors"
@@ -15,6 +16,7 @@ import (
 	"sync/atomic"
 
 	"github.com/secure-systems-lab/go-securesystemslib/dsse"
+	"k8s.io/utils/lru"
 )
 
 // maxEnvelopeBytes limits the size of an envelope. An annotation can have up to 256 KiB.
@@ -106,8 +108,27 @@ func openCanonical[T canonicalPayload[T]](keys []ed25519.PublicKey, payloadType,
 	return content, nil
 }
 
-// openEnvelope verifies the type and the signature of an envelope and returns its payload.
+// Each decision reads the same receipts, so openedEnvelopes has the payloads of those that were valid recently. The key of an entry
+// covers the whole key set, so the entry has no effect once that set has changed.
+var openedEnvelopes = lru.New(2048)
+
+// maxRememberedBytes is the largest payload in openedEnvelopes.
+const maxRememberedBytes = 4 << 10
+
+// openEnvelope verifies the type and the signature of an envelope and returns its payload, which callers must not change.
 func openEnvelope(keys []ed25519.PublicKey, payloadType, envelope string) ([]byte, error) {
+	inputs := sha256.Sum256(fmt.Appendf(nil, "%x %q %s", keys, payloadType, envelope))
+	if payload, isKnown := openedEnvelopes.Get(inputs); isKnown {
+		return payload.([]byte), nil
+	}
+	payload, err := verifyEnvelope(keys, payloadType, envelope)
+	if err == nil && len(payload) <= maxRememberedBytes {
+		openedEnvelopes.Add(inputs, payload)
+	}
+	return payload, err
+}
+
+func verifyEnvelope(keys []ed25519.PublicKey, payloadType, envelope string) ([]byte, error) {
 	if len(envelope) > maxEnvelopeBytes {
 		return nil, fmt.Errorf("the envelope is longer than %d bytes", maxEnvelopeBytes)
 	}

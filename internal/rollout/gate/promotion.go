@@ -69,16 +69,24 @@ func (g *Gate) bypassesVotes() bool {
 // Release have to be stored first. If the cluster has no capacity for more AuditRecords, break-glass and a reinstatement still
 // work.
 func (g *Gate) awaitsAuditRecords() bool {
-	if g.in.Audit.HasBacklog {
+	if g.in.Audit.HasBacklog || g.in.Audit.AwaitsTurn {
 		return true
 	}
 	return g.in.Audit.WhyFull != "" && !g.bypassesVotes()
+}
+
+// WaitForTurn is the wait of a promotion or a start during world.Audit.AwaitsTurn.
+func WaitForTurn() *effect.Wait {
+	return effect.WaitFor("the audit records of other Releases, which were approved earlier")
 }
 
 // waitForAuditRecords says why awaitsAuditRecords is true.
 func (g *Gate) waitForAuditRecords() *effect.Wait {
 	if g.in.Audit.HasBacklog {
 		return effect.WaitFor("%s", text.Sentences("the audit record of an earlier change", g.in.Audit.Failure))
+	}
+	if g.in.Audit.AwaitsTurn {
+		return WaitForTurn()
 	}
 	return effect.WaitFor("capacity for its audit record. %s", g.in.Audit.WhyFull).By(v1alpha2.ActorPlatformTeam, "doctor")
 }

@@ -53,7 +53,7 @@ func (g *Gate) MayStart() bool {
 	if !g.candidate.MayChangeIdleColor() || g.waitForPreparation() != nil || g.awaitsAttestations() {
 		return false
 	}
-	if g.PromotionReason() == "" || !g.in.SelfTest.Passed || g.in.Audit.StartFailed {
+	if g.PromotionReason() == "" || !g.in.SelfTest.Passed || g.in.Audit.StartFailed || g.in.Audit.AwaitsTurn {
 		return false
 	}
 	// If no code of the candidate has run yet, its start waits for the AuditRecords as its promotion would.

@@ -4,10 +4,14 @@
 package retention
 
 import (
+	"fmt"
+	"strings"
 	"testing"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/countersign/countersign/api/v1alpha2"
 	"github.com/countersign/countersign/internal/rollout/candidate"
@@ -203,14 +207,40 @@ func TestAnIncompleteListOfUnmanagedWorkloadsGetsAWarning(t *testing.T) {
 	}
 }
 
-func TestALateListCountsForItsPromotion(t *testing.T) {
-	application := world.Application{ReadTime: time.Unix(1, 0), IsLate: true, Workloads: []world.UnmanagedWorkload{{Kind: "Role", Hash: "a"}}}
-	in := &world.World{Inputs: world.Inputs{Application: application}}
-	u := Planner{in: in, out: effect.NewOutput(in)}
-	u.listUnmanagedWorkloads()
-	if len(u.unmanagedWorkloads) != 1 || u.unmanagedWorkloads[0].PromotedHash != "a" {
-		t.Errorf("the status has %+v", u.unmanagedWorkloads)
+func TestAMissingListIsUnknownUntilItArrives(t *testing.T) {
+	promotion := time.Unix(100, 0)
+	active := &v1alpha2.ActiveStatus{StartTime: metav1.NewTime(promotion)}
+	stored := []v1alpha2.UnmanagedWorkloadStatus{{Kind: "Role", Name: "old", Hash: "a", PromotedHash: "a", State: v1alpha2.WorkloadUnchanged}}
+	wants := func(when string, u Planner, application world.Application, want string) {
+		t.Helper()
+		u.in = &world.World{Now: promotion.Add(time.Hour), Inputs: world.Inputs{Application: application}}
+		u.out = effect.NewOutput(u.in)
+		u.promoted.Active = active
+		u.unmanagedWorkloads = stored
+		u.listUnmanagedWorkloads()
+		stored = u.unmanagedWorkloads
+		var got []string
+		for _, entry := range stored {
+			got = append(got, fmt.Sprint(entry.Kind, "/", entry.Name, "=", entry.State))
+		}
+		if strings.Join(got, " ") != want {
+			t.Errorf("%s, the status has %q, want %s", when, got, want)
+		}
 	}
+
+	atGate := Planner{candidate: candidate.Candidate{Status: &v1alpha2.CandidateStatus{Digest: "d", TestTime: &metav1.Time{}}}}
+	promoting := Planner{traffic: traffic.Services{CompletedSwitch: &v1alpha2.SwitchStatus{Reason: v1alpha2.SwitchPromote}}}
+	unread := world.Application{IsUnread: true}
+	wants("at the gate", atGate, unread, "Role/old= List/=Unread")
+	wants("at the promotion", promoting, unread, "Role/old= Baseline/=Unread")
+	wants("an hour later", Planner{}, unread, "Role/old= Baseline/=Unread")
+
+	list := world.Application{ReadTime: promotion.Add(time.Hour), Workloads: []world.UnmanagedWorkload{
+		{Kind: "Role", Name: "old", Hash: "b", ChangeTime: promotion.Add(-time.Second)},
+		{Kind: "StatefulSet", Name: "db", Hash: "c", ChangeTime: promotion.Add(time.Second)},
+	}}
+	wants("with the late list", Planner{}, list, "Role/old=Unchanged StatefulSet/db=Changed")
+	wants("with the next candidate", atGate, list, "Role/old=Unchanged StatefulSet/db=Changed")
 }
 
 func TestARemovedServiceStaysDeletableWithoutItsRelease(t *testing.T) {

@@ -12,7 +12,6 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/countersign/countersign/api/v1alpha2"
-	"github.com/countersign/countersign/internal/rollout/apply"
 	"github.com/countersign/countersign/internal/rollout/world"
 	"github.com/countersign/countersign/internal/summary"
 	"github.com/countersign/countersign/internal/workload/hook"
@@ -34,25 +33,26 @@ func (u *Planner) listUnmanagedWorkloads() {
 	stored := u.unmanagedWorkloads
 	isHook := func(workload v1alpha2.UnmanagedWorkloadStatus) bool { return workload.Kind == string(v1alpha2.JobKind) }
 	workloads := slices.DeleteFunc(slices.Clone(stored), isHook)
-	if u.in.Application.IsBeingRead { // perhaps for another Release of the namespace
-		u.out.WakeBy(u.in.Now.Add(time.Second))
-	}
-	if !u.in.Application.ReadTime.IsZero() {
-		workloads = u.compareWithLastPromotion(workloads)
-	}
-
 	completed := u.traffic.CompletedSwitch
 	hasPromoted := completed != nil && completed.Reason.Promotes()
-	if hasPromoted || u.in.Application.IsLate {
-		workloads = slices.DeleteFunc(workloads, func(workload v1alpha2.UnmanagedWorkloadStatus) bool { return workload.Hash == "" })
-		for i := range workloads {
-			if state := workloads[i].State; state == v1alpha2.WorkloadChanged || state == v1alpha2.WorkloadAdded {
-				workloads[i].ChangedWith = u.promoted.Active.Digest
-			}
-			workloads[i].State = v1alpha2.WorkloadUnchanged
-			workloads[i].PromotedHash = workloads[i].Hash
-		}
+	isUnreadBaseline := func(entry v1alpha2.UnmanagedWorkloadStatus) bool { return entry.Kind == v1alpha2.UnreadBaseline }
+	needsBaseline := hasPromoted || slices.ContainsFunc(stored, isUnreadBaseline)
+
+	isUnread := u.in.Application.IsUnread
+	switch {
+	case isUnread && needsBaseline:
+		workloads = markUnread(workloads, v1alpha2.UnreadBaseline)
+	case isUnread && u.approversLackList():
+		workloads = markUnread(workloads, v1alpha2.UnreadList)
+	case u.in.Application.ReadTime.IsZero():
+		workloads = slices.DeleteFunc(workloads, v1alpha2.UnmanagedWorkloadStatus.StandsForList)
+	default:
+		workloads = u.compareWithLastPromotion(workloads)
 	}
+	if needsBaseline && !isUnread {
+		workloads = u.takeAsBaseline(workloads)
+	}
+
 	var hooks []v1alpha2.UnmanagedWorkloadStatus
 	if !hasPromoted {
 		hooks = u.hooksOutsideApproval()
@@ -66,7 +66,10 @@ func (u *Planner) listUnmanagedWorkloads() {
 		all = append(all[:maxUnmanagedWorkloads-1], v1alpha2.UnmanagedWorkloadStatus{Kind: "object", State: v1alpha2.WorkloadUnread})
 	}
 	u.unmanagedWorkloads = all
-	if slices.ContainsFunc(all, func(workload v1alpha2.UnmanagedWorkloadStatus) bool { return workload.State == v1alpha2.WorkloadUnread }) {
+	hasFailed := func(entry v1alpha2.UnmanagedWorkloadStatus) bool {
+		return entry.State == v1alpha2.WorkloadUnread && !entry.StandsForList()
+	}
+	if slices.ContainsFunc(all, hasFailed) {
 		u.out.Warn("The list of objects that the approval does not cover may be incomplete, because a read failed or there are too many").
 			Advise("Check the chart for routes, Roles, NetworkPolicies, and workloads that no Release names")
 	}
@@ -80,6 +83,57 @@ func (u *Planner) listUnmanagedWorkloads() {
 				Advise("The Release did not name it yet, or the webhook did not respond. That run does not count for %s", use)
 		}
 	}
+}
+
+// listingGrace is how long a new candidate can lack its list before the status says so. It spares an ordinary release a write.
+const listingGrace = 2 * time.Second
+
+// approversLackList reports whether people can vote now, although the operator is still reading the list.
+func (u *Planner) approversLackList() bool {
+	cand := u.candidate.Status
+	if cand == nil || cand.Digest == "" || (cand.TestTime == nil && cand.Size != v1alpha2.NoSize) {
+		return false
+	}
+	u.out.WakeBy(cand.StartTime.Add(listingGrace))
+	return u.in.HasPassed(cand.StartTime.Add(listingGrace))
+}
+
+// markUnread adds an entry that stands for the missing list. Until that arrives, no object is known to be unchanged.
+func markUnread(workloads []v1alpha2.UnmanagedWorkloadStatus, kind string) []v1alpha2.UnmanagedWorkloadStatus {
+	workloads = slices.DeleteFunc(workloads, v1alpha2.UnmanagedWorkloadStatus.StandsForList)
+	for i := range workloads {
+		if workloads[i].State == v1alpha2.WorkloadUnchanged {
+			workloads[i].State = ""
+		}
+	}
+	return append(workloads, v1alpha2.UnmanagedWorkloadStatus{Kind: kind, State: v1alpha2.WorkloadUnread})
+}
+
+// takeAsBaseline makes the objects those of the last promotion. If the list was read after that promotion, it leaves out the objects
+// that have changed in between.
+func (u *Planner) takeAsBaseline(workloads []v1alpha2.UnmanagedWorkloadStatus) []v1alpha2.UnmanagedWorkloadStatus {
+	workloads = slices.DeleteFunc(workloads, func(workload v1alpha2.UnmanagedWorkloadStatus) bool { return workload.Hash == "" })
+	for i := range workloads {
+		workload := &workloads[i]
+		isNewer := func(found world.UnmanagedWorkload) bool {
+			return found.Kind == workload.Kind && found.Name == workload.Name && u.hasChangedSincePromotion(found)
+		}
+		if slices.ContainsFunc(u.in.Application.Workloads, isNewer) {
+			workload.State = v1alpha2.WorkloadChanged
+			workload.PromotedHash = ""
+			continue
+		}
+		if workload.State == v1alpha2.WorkloadChanged || workload.State == v1alpha2.WorkloadAdded {
+			workload.ChangedWith = u.promoted.Active.Digest
+		}
+		workload.State = v1alpha2.WorkloadUnchanged
+		workload.PromotedHash = workload.Hash
+	}
+	return workloads
+}
+
+func (u *Planner) hasChangedSincePromotion(found world.UnmanagedWorkload) bool {
+	return u.promoted.Active != nil && found.ChangeTime.After(u.promoted.Active.StartTime.Time)
 }
 
 // ownBackends returns the backends that are Services of the Release.
@@ -139,6 +193,8 @@ func (u *Planner) compareWithLastPromotion(stored []v1alpha2.UnmanagedWorkloadSt
 			workload.State = v1alpha2.WorkloadChanged
 		case u.promoted.Active != nil && found.CreationTime.After(u.promoted.Active.StartTime.Time):
 			workload.State = v1alpha2.WorkloadAdded
+		case u.hasChangedSincePromotion(found):
+			workload.State = v1alpha2.WorkloadChanged
 		}
 		workloads = append(workloads, workload)
 	}
@@ -160,9 +216,6 @@ func (u *Planner) compareWithLastPromotion(stored []v1alpha2.UnmanagedWorkloadSt
 		workloads = append(workloads, v1alpha2.UnmanagedWorkloadStatus{Kind: kind, State: v1alpha2.WorkloadUnread})
 	}
 
-	if cand := u.candidate.Status; cand != nil {
-		u.out.WakeBy(apply.UnmanagedWorkloadsAreDueAt(cand, u.in.Application.ReadTime))
-	}
 	return workloads
 }
 

@@ -9,6 +9,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha2"
 	"github.com/countersign/countersign/internal/rollout/effect"
+	"github.com/countersign/countersign/internal/rollout/gate"
 	"github.com/countersign/countersign/internal/rollout/text"
 	"github.com/countersign/countersign/internal/rollout/world"
 )
@@ -92,6 +93,8 @@ func (r *report) waitForDeniedWrite() *effect.Wait {
 	switch {
 	case r.in.Audit.StartFailed && r.Candidate.MayContinue():
 		return effect.WaitFor("%s", text.Sentences("the audit record of its start", r.in.Audit.Failure))
+	case r.in.Audit.AwaitsTurn:
+		return gate.WaitForTurn()
 	case r.in.DeniedWrite != "":
 		return effect.NewWait(v1alpha2.ReasonWriteDenied, "the API server to accept a write: %s", r.in.DeniedWrite).
 			By(v1alpha2.ActorPlatformTeam)

@@ -5,6 +5,9 @@ package status
 
 import (
 	"cmp"
+	"crypto/sha256"
+	"encoding/hex"
+	"encoding/json"
 	"fmt"
 	"strings"
 
@@ -39,19 +42,48 @@ func (r *report) review() *v1alpha2.ReviewStatus {
 	}
 
 	release := &r.in.Release
-	return &v1alpha2.ReviewStatus{
+	review := &v1alpha2.ReviewStatus{
 		Approvers:     text.Sentences(r.status.MissingApprovals, r.exclusionsNote()),
-		Summary:       r.summarize(before, after),
 		ToApprove:     wording.VoteCommand(release, after.Digest),
 		ToReject:      wording.VoteCommand(release, v1alpha2.RejectPrefix+after.Digest),
 		ToSeeFullDiff: r.diffCommand(before, after),
 	}
+
+	// The comparison of two revisions costs more than the rest of a decision.
+	inputs := summaryInputs{Operator: r.in.OperatorVersion, Data: r.in.ConfigMapKeys, Facts: summary.FactsOf(&r.status)}
+	inputs.Facts.Decision = "" // Approvers has that.
+	review.SummaryInputs = inputs.hash(before, after)
+	if stored := release.Status.Review; stored != nil && stored.SummaryInputs == review.SummaryInputs {
+		review.Summary = stored.Summary
+	} else {
+		review.Summary = summarize(before, after, inputs)
+	}
+	return review
+}
+
+// summaryInputs has everything besides the two revisions that a summary depends on.
+type summaryInputs struct {
+	// Operator is the version, because another one can word a summary differently.
+	Operator string
+	Data     revision.ConfigMaps
+	Facts    summary.Facts
+}
+
+// hash also covers the revisions, through their digests. before can be nil.
+func (inputs summaryInputs) hash(before, after *revision.Stored) string {
+	digests := []string{after.Digest}
+	if before != nil {
+		digests = append(digests, before.Digest)
+	}
+	encoded, _ := json.Marshal([]any{digests, inputs}) // These values come from JSON.
+	sum := sha256.Sum256(encoded)
+	return hex.EncodeToString(sum[:16])
 }
 
 // summarize returns the warnings, and then one line for each change. before can be nil.
-func (r *report) summarize(before, after *revision.Stored) []string {
-	changes := summary.Compare(contentOf(before), contentOf(after), r.in.ConfigMapKeys)
-	s := summary.Of(contentOf(before), contentOf(after), changes, summary.FactsOf(&r.status))
+func summarize(before, after *revision.Stored, inputs summaryInputs) []string {
+	changes := summary.Compare(contentOf(before), contentOf(after), inputs.Data)
+	s := summary.Of(contentOf(before), contentOf(after), changes, inputs.Facts)
 
 	lines := []string{s.Title}
 	for _, warning := range s.Warnings[:min(len(s.Warnings), maxReviewWarnings)] {

@@ -14,6 +14,8 @@ type Audit struct {
 	Failure    string
 	// StartFailed is true while the operator tries again to store the record of a start. HasBacklog is then true, too.
 	StartFailed bool
+	// AwaitsTurn is true while too many other Releases wait for their records. Promotions and starts then wait before their commit.
+	AwaitsTurn bool
 	// UnrecordedEpoch is the epoch of a promotion in progress whose record this process has not stored, or 0.
 	UnrecordedEpoch int64
 }

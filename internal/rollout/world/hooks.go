@@ -92,6 +92,8 @@ type UnmanagedWorkload struct {
 	// Hash identifies its Pod template or its rules.
 	Hash         string
 	CreationTime time.Time
+	// ChangeTime is the last write according to metadata.managedFields, or zero. A user can forge it, so a hash takes precedence.
+	ChangeTime time.Time
 	// Backends are the rulekinds.Backends of a route.
 	Backends []string
 }
@@ -106,10 +108,8 @@ type Application struct {
 	InjectedConfig []v1alpha2.ConfigRef
 	// ReadTime is when the operator has looked for them, or zero. It does so only while approvers may need them.
 	ReadTime time.Time
-	// IsBeingRead is true while the operator reads a newer list.
-	IsBeingRead bool
-	// IsLate is true if the list belongs to a promotion that has just happened without it.
-	IsLate bool
+	// IsUnread is true if approvers need a list, and the operator is still reading it.
+	IsUnread bool
 	// UnreadKinds are the kinds of which Workloads can lack objects, because a read has failed or the namespace has too many.
 	UnreadKinds []string
 }

@@ -30,6 +30,8 @@ type World struct {
 	// Now is when the reading began, and ReadDuration is how long it took.
 	Now          time.Time
 	ReadDuration time.Duration
+	// ReadAgainAt is when a read has to be repeated, because it has failed or no watch reports its objects. It can be zero.
+	ReadAgainAt time.Time
 	// Release as read. Decide ignores its phase and conditions.
 	Release v1alpha2.Release
 
