@@ -10,9 +10,10 @@ import (
 	"testing/synctest"
 	"time"
 
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
 	"github.com/countersign/countersign/api/v1alpha2"
 	"github.com/countersign/countersign/internal/approval/record"
-	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
 // stalling is an API server without records that never answers for those of the Release slow.
@@ -33,9 +34,7 @@ func TestOneSlowRecordFailsNoOther(t *testing.T) {
 		var all sync.WaitGroup
 		for _, name := range []string{"slow", "shop", "api", "mail"} {
 			all.Go(func() {
-				ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second) // as long as a promotion waits
-				defer cancel()
-				err := chain.Append(ctx, &record.Record{Type: record.TypeSwitch, Release: record.Release{Name: name}})
+				err := chain.Append(t.Context(), &record.Record{Type: record.TypeSwitch, Release: record.Release{Name: name}})
 				if (err != nil) != (name == "slow") {
 					t.Errorf("the record of %s has the error %v", name, err)
 				}

@@ -315,7 +315,7 @@ func TestPromotionSurvivesALostAnswer(t *testing.T) {
 	_, _ = r.reconcile()
 	clear(r.refuse)
 	r.moveService()
-	r.now = r.now.Add(2 * time.Second)
+	r.tryFor(2) // The status waits that long for the endpoints.
 	_, err := r.reconcile()
 	r.must(err)
 	if st := r.release().Status; r.color() != "blue" || st.Active == nil || st.Epoch != 1 {

@@ -110,7 +110,7 @@ func createHook(t *testing.T, server *pagingServer, name string) (outcome string
 			outcome = "held"
 		case response.Allowed:
 			outcome = "runs"
-		case strings.Contains(response.Result.Message, "Try again"):
+		case strings.Contains(response.Result.Message, "Repeat the command"):
 			outcome = "try again"
 		}
 	})

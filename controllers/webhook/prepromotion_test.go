@@ -38,7 +38,7 @@ func TestASlowAPIServerStartsNoPod(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := &Webhook{Live: silentServer{}}
 		hook := w.HandleJob(t.Context(), creation(`{"name":"migrate","annotations":{"helm.sh/hook":"pre-upgrade"}}`))
-		if hook.Allowed || !strings.Contains(hook.Result.Message, "Try again") {
+		if hook.Allowed || !strings.Contains(hook.Result.Message, "Repeat the command") || hook.Result.Details.RetryAfterSeconds == 0 {
 			t.Errorf("a hook gets %+v", hook.Result)
 		}
 		if job := w.HandleJob(t.Context(), creation(`{"name":"report"}`)); !job.Allowed {

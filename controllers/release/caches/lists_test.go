@@ -12,12 +12,13 @@ import (
 	"testing"
 	"time"
 
-	"github.com/countersign/countersign/api/v1alpha2"
 	corev1 "k8s.io/api/core/v1"
 	policyv1 "k8s.io/api/policy/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/countersign/countersign/api/v1alpha2"
 )
 
 // numbered answers each list with its number as the resourceVersion.
@@ -60,6 +61,7 @@ func TestSharedListsAreCurrent(t *testing.T) {
 func TestListsOfTenantsAreCurrent(t *testing.T) {
 	api, live := &numbered{during: func() {}}, &numbered{during: func() {}}
 	lists := &Lists{Reader: live, API: api, EmptyNamespace: "empty"}
+	lists.callers.Add(1) // another caller
 	for _, want := range []metav1.ListOptions{
 		{Limit: 50, LabelSelector: "a=b", ResourceVersion: "1", ResourceVersionMatch: metav1.ResourceVersionMatchNotOlderThan},
 		{Limit: 50, LabelSelector: "a=b", ResourceVersion: "2", ResourceVersionMatch: metav1.ResourceVersionMatchNotOlderThan},
@@ -68,6 +70,18 @@ func TestListsOfTenantsAreCurrent(t *testing.T) {
 		err := lists.List(t.Context(), &corev1.PodList{}, client.Limit(50), client.MatchingLabels{"a": "b"}, client.Continue(want.Continue))
 		if err != nil || *live.last != want {
 			t.Errorf("it asks for %+v, %v, want %+v", live.last, err, want)
+		}
+	}
+}
+
+func TestASingleCallerSendsOneConsistentList(t *testing.T) {
+	api := &numbered{during: func() {}}
+	live := &numbered{during: func() {}}
+	lists := &Lists{Reader: live, API: api}
+
+	for range 2 {
+		if err := lists.List(t.Context(), &corev1.PodList{}, client.Limit(50)); err != nil || live.last.ResourceVersion != "" || api.count.Load() != 0 {
+			t.Errorf("it asks for %+v after %d shared requests, and returns %v", live.last, api.count.Load(), err)
 		}
 	}
 }
@@ -98,6 +112,7 @@ func (l *lagging) List(ctx context.Context, list client.ObjectList, options ...c
 func TestListsWorkWithoutProgressNotifications(t *testing.T) {
 	live := &lagging{numbered{during: func() {}}}
 	lists := &Lists{Reader: live, API: &numbered{during: func() {}}}
+	lists.callers.Add(1) // another caller
 	for _, requests := range []int64{2, 3} {
 		if err := lists.List(t.Context(), &corev1.PodList{}, client.Limit(50)); err != nil || live.count.Load() != requests || live.last.Limit != 50 {
 			t.Errorf("request %d is %+v, and returns %v", live.count.Load(), live.last, err)
