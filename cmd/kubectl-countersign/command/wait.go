@@ -25,6 +25,7 @@ import (
 	"github.com/countersign/countersign/internal/client/view"
 	"github.com/countersign/countersign/internal/revision/digest"
 	"github.com/countersign/countersign/internal/revision/resolved"
+	"github.com/countersign/countersign/internal/rollout/apply"
 	"github.com/countersign/countersign/internal/text/wording"
 )
 
@@ -92,13 +93,13 @@ func (p *plugin) waitForState(ctx context.Context, revisions []*followedRevision
 		defer cancel()
 	}
 
-	configIsSeenAt := time.Now().Add(configDelay)
+	began := time.Now()
 	var waiting []string // has a sentence for each Release that is not in the state
 	err := wait.PollUntilContextCancel(pollCtx, time.Second, true, func(context.Context) (bool, error) {
 		printed := waiting
 		waiting = nil
 		for _, followed := range revisions {
-			reason, err := followed.reasonToWait(ctx, state, configIsSeenAt)
+			reason, err := followed.reasonToWait(ctx, state, began)
 			if err != nil {
 				return false, followed.explain(err)
 			}
@@ -132,12 +133,26 @@ func (p *plugin) reportReachedState(ctx context.Context, followed *followedRevis
 	p.printLine("Revision %s of Release %s is %s.", followed.describe(), followed.label(), state)
 }
 
-// configDelay is how long wait lets the operator notice a changed ConfigMap or Secret. These have no generation, and a pipeline may
-// not read Secrets. So nothing shows whether the status describes their newest data.
-const configDelay = 5 * time.Second
+// ConfigMaps and Secrets have no generation, so the status does not show whether it describes their newest data.
+const (
+	// configDelay is how long wait always lets the operator notice a change, because a pipeline may not be allowed to read them.
+	configDelay = 5 * time.Second
+	// maxConfigDelay is how long it does so if an object differs from its snapshot. That can last, for example after helm rollback.
+	maxConfigDelay = time.Minute
+)
 
-func usesConfig(st *v1alpha2.ReleaseStatus) bool {
-	return (st.Active != nil && len(st.Active.Config) > 0) || (st.Candidate != nil && len(st.Candidate.Config) > 0)
+// mayLackConfig reports whether the status may not have the ConfigMaps and Secrets of the apply that has ended at a time.
+func (f *followedRevision) mayLackConfig(ctx context.Context, st *v1alpha2.ReleaseStatus, endOfApply time.Time) bool {
+	usesConfig := (st.Active != nil && len(st.Active.Config) > 0) || (st.Candidate != nil && len(st.Candidate.Config) > 0)
+	switch waited := time.Since(endOfApply); {
+	case !usesConfig || f.hash != "" || waited >= maxConfigDelay:
+		return false
+	case waited < configDelay:
+		return true
+	case st.Candidate != nil:
+		return f.session.ConfigDiffers(ctx, st.Candidate.Config)
+	}
+	return meta.IsStatusConditionTrue(st.Conditions, v1alpha2.ConditionReleased) && f.session.ConfigDiffers(ctx, st.Active.Config)
 }
 
 // followedRevision is the revision that was the newest of a Release when wait began.
@@ -149,6 +164,8 @@ type followedRevision struct {
 	hash    string
 	number  int64
 	version string
+	// settleTime is until when the operator expects more writes of the same apply. It can be zero.
+	settleTime time.Time
 }
 
 // describe returns, for example, "5 (v2)".
@@ -179,7 +196,7 @@ func readContent(ctx context.Context, s *session.Session, rel *v1alpha2.Release)
 
 // reasonToWait says what the revision waits for. The result is empty if it is in the state, or in a later state. It fails if the revision
 // will not get there without people.
-func (f *followedRevision) reasonToWait(ctx context.Context, state string, configIsSeenAt time.Time) (string, error) {
+func (f *followedRevision) reasonToWait(ctx context.Context, state string, began time.Time) (string, error) {
 	rel, err := f.session.Release(ctx, f.name)
 	if err != nil {
 		return "", err
@@ -195,7 +212,7 @@ func (f *followedRevision) reasonToWait(ctx context.Context, state string, confi
 	switch {
 	case f.hash == "" && content != f.content:
 		return "", fmt.Errorf("the change that this command waited for will not be released, because %w", errSuperseded)
-	case isOutdated || (usesConfig(st) && time.Now().Before(configIsSeenAt)):
+	case isOutdated || f.mayLackConfig(ctx, st, began):
 		return "the operator to see the newest change", nil
 	case st.Switch.IsPatchingServices() && !meta.IsStatusConditionTrue(st.Conditions, v1alpha2.ConditionStalled):
 		// The operator selects no candidate meanwhile.
@@ -207,27 +224,32 @@ func (f *followedRevision) reasonToWait(ctx context.Context, state string, confi
 }
 
 // followNewest reports whether the revision is still the newest, and notes its present name. A retry gives it another number. A hook or a
-// ConfigMap that arrives late in the same apply gives it another hash.
+// ConfigMap that arrives late in the same apply gives it another hash, and on a slow cluster also another number.
 func (f *followedRevision) followNewest(st *v1alpha2.ReleaseStatus, content string) bool {
 	var newest v1alpha2.RevisionStatus
+	var settleTime time.Time
+	var isRestOfApply bool
 	switch candidate := st.Candidate; {
 	case candidate != nil:
 		newest.RevisionHash = candidate.RevisionHash
 		newest.RevisionNumber = candidate.RevisionNumber
 		newest.Version = candidate.Version
+		settleTime = apply.CandidateSettlesAt(candidate, st.Active, st.Previous)
+		isRestOfApply = candidate.StartTime.Time.Before(f.settleTime)
 	case meta.IsStatusConditionTrue(st.Conditions, v1alpha2.ConditionReleased):
 		newest = st.Active.RevisionStatus
 	default: // The newest change is no revision yet, for example because its spec is invalid.
 		return content == f.content
 	}
 
-	isSameApply := newest.RevisionNumber == f.number && content == f.content
+	isSameApply := (newest.RevisionNumber == f.number || isRestOfApply) && content == f.content
 	if f.hash != "" && newest.RevisionHash != f.hash && !isSameApply {
 		return false
 	}
 	f.hash = newest.RevisionHash
 	f.number = newest.RevisionNumber
 	f.version = newest.Version
+	f.settleTime = settleTime
 	return true
 }
 
