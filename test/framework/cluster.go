@@ -56,6 +56,7 @@ type Cluster struct {
 
 	access
 	external  *externalCluster
+	slowProxy *slowProxy
 	clients   sync.Map // by user
 	imageTags sync.Map // of the operator images that this process has loaded
 }

@@ -46,6 +46,8 @@ type InstallOptions struct {
 	Helm *HelmOptions
 	// AsProcesses starts processes even on real nodes, so that a test can kill them at an exact moment.
 	AsProcesses bool
+	// Slow starts processes whose API requests and watch events are late by 0.2 to 1 seconds, and at times by several seconds.
+	Slow bool
 	// Args are additional flags of both processes.
 	Args []string
 }
@@ -68,6 +70,11 @@ func (c *Cluster) Install(t T, options InstallOptions) {
 	switch {
 	case options.Helm != nil:
 		c.installChart(t, *options.Helm)
+	case options.Slow:
+		c.slowProxy = c.startSlowProxy(t)
+		c.installProcesses(t, options.Args)
+		c.Exec(t, c.quietKubectl("apply", "--server-side", "-f", "config/manager/neighbor-warnings.yaml"))
+		c.slowProxy.isSlow.Store(true)
 	case options.AsProcesses || !c.RunsContainers():
 		c.installProcesses(t, options.Args)
 	default:

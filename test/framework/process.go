@@ -7,11 +7,13 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"io"
 	"net/http"
 	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -66,8 +68,12 @@ func (c *Cluster) newProcess(t T, name string, webhookPort int, args []string) *
 	if c.Local != nil {
 		p.Spec.Start = c.Local.Start
 	}
+	kubeconfig := c.ServiceAccountKubeconfig(t, SystemNamespace, container.account)
+	if c.slowProxy != nil {
+		c.slowProxy.redirect(t, kubeconfig)
+	}
 	p.Args = slices.Concat(container.args, []string{
-		"--kubeconfig=" + c.ServiceAccountKubeconfig(t, SystemNamespace, container.account),
+		"--kubeconfig=" + kubeconfig,
 		"--health-probe-bind-address=" + p.health,
 		"--metrics-bind-address=" + p.Metrics,
 		"--webhook-url=" + p.WebhookURL,
@@ -144,6 +150,32 @@ func (p *Process) Probe(ctx context.Context, path string) error {
 		return fmt.Errorf("%s of the %s says %s", path, p.Name, response.Status)
 	}
 	return nil
+}
+
+// ReadMetric returns the sum of the series that begin with a prefix, such as a name with its first label. The process needs
+// --metrics-secure=false. It is an error if there is no such series.
+func (p *Process) ReadMetric(prefix string) (sum float64, _ error) {
+	response, err := p.client.Get("http://" + p.Metrics + "/metrics")
+	if err != nil {
+		return 0, err
+	}
+	defer response.Body.Close()
+	page, err := io.ReadAll(response.Body)
+	if err != nil {
+		return 0, err
+	}
+	series := regexp.MustCompile(`(?m)^`+regexp.QuoteMeta(prefix)+`\S* (\S+)$`).FindAllSubmatch(page, -1)
+	if series == nil {
+		return 0, fmt.Errorf("the %s has no metric %s", p.Name, prefix)
+	}
+	for _, match := range series {
+		value, err := strconv.ParseFloat(string(match[1]), 64)
+		if err != nil {
+			return 0, err
+		}
+		sum += value
+	}
+	return sum, nil
 }
 
 // Stop ends the process, if it runs. Without a grace period, it kills the process as a crash would.

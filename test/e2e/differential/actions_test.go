@@ -216,6 +216,9 @@ func (r *run) vote(send func(t framework.T, user, digest string) error) {
 		r.mustSucceed(receipt{command: "read the candidate's digest", err: errors.New("there is no candidate")})
 		return
 	}
+	if *slow {
+		r.judgeAuthors(&status)
+	}
 	people := []string{framework.QA}
 	if strings.HasSuffix(status.Approvals, "/2") {
 		people = append(people, framework.Security)
@@ -404,7 +407,7 @@ func (r *run) goBack(a action) {
 	written := r.written
 	latest := r.latestHelmRevision()
 	result := r.write(target.clone(), options)
-	if result.err != nil && findDifference(wrongExitCode(result, mustWork), s) != nil {
+	if result.err != nil && r.findDifference(wrongExitCode(result, mustWork), s) != nil {
 		r.judge(wrongExitCode(result, mustWork), s)
 		r.mustSucceed(r.helm("", "rollback", "shop", strconv.Itoa(latest), "--history-max=0"))
 		r.written = written

@@ -91,6 +91,9 @@ func buildTools(t framework.T) {
 	framework.HelmBinary(t)
 	framework.Helm3Binary(t)
 	framework.PluginBinary(t)
+	if *slow {
+		framework.OperatorBinary(t)
+	}
 }
 
 func (c *testCluster) startRealNodes(t framework.T) {
@@ -103,7 +106,7 @@ func (c *testCluster) startRealNodes(t framework.T) {
 
 	c.Cluster = framework.StartCluster(t, framework.ClusterOptions{Name: "differential", Nodes: 2}) // one node has no DNS
 	c.LoadImage(t, archive)
-	c.Install(t, framework.InstallOptions{})
+	c.Install(t, framework.InstallOptions{Slow: *slow})
 	c.Cache = startCache(t, c.Cluster)
 
 	transport := &http.Transport{DialContext: c.Local.On(c.Local.Nodes()[0]).DialContext, DisableKeepAlives: true}
@@ -144,7 +147,7 @@ func (c *testCluster) startSimulatedNodes(t framework.T) {
 	framework.OperatorBinary(t)
 	c.Cluster = framework.StartControlPlane(t, local.Options{ControllerManager: true, FakeNodes: 2, MutatingAdmissionPolicies: true})
 	c.Kubectl(t, framework.Admin, "apply", "--server-side", "-f", "config/manager/flowcontrol.yaml")
-	c.Install(t, framework.InstallOptions{})
+	c.Install(t, framework.InstallOptions{Slow: *slow})
 	c.Cache = startCache(t, c.Cluster)
 
 	const group = "admissionregistration.k8s.io/"

@@ -34,6 +34,8 @@ type situation struct {
 	helmSkipsRelease, rollsBackWithHelm3, releaseSetsReplicas, isRolloutVerb, hookIsNew, isAdoption bool
 	// forgetsRelease is true if a change of the chart calls for a change of the Release, which the team does not make.
 	forgetsRelease bool
+	// isSlow is true on a slow cluster, where the webhook has no time for the reads of some warnings.
+	isSlow bool
 	// isNew is true if the finding's object did not serve before.
 	isNew bool
 }
@@ -133,7 +135,7 @@ var knownDifferences = []difference{
 // findDifference returns the entry that excuses a finding, or nil.
 func findDifference(f finding, s situation) *difference {
 	for i, d := range knownDifferences {
-		if d.matches(f, s) && strings.Contains(s.told, d.warning) && strings.Contains(s.status, d.inStatus) {
+		if d.matches(f, s) && (s.isSlow || strings.Contains(s.told, d.warning)) && strings.Contains(s.status, d.inStatus) {
 			return &knownDifferences[i]
 		}
 	}

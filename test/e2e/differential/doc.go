@@ -21,6 +21,11 @@
 //	make test-e2e SUITE=differential RUN=TestCharts FLAGS="-fast -dir=../my-charts"
 //	go -C test test ./e2e/differential -v -run TestCharts -plan
 //
+// With -slow, the operator and the webhook run as processes behind a proxy that delays their API requests and watch events. They keep
+// their shipped timeouts. The same judges then get twice the time, a warning may be missing, and the judges in slow_test.go are added.
+//
+//	make test-e2e SUITE=differential RUN=TestSeeds FLAGS="-slow -seeds=1-3 -actions=8"
+//
 // Only the list in differences_test.go excuses a finding, and a warning alone does not. Nothing is retried. Each seed saves a
 // transcript of its commands in bin/artifacts. Both modes need root on Linux. With -short, only the unit tests run.
 package differential

@@ -28,7 +28,7 @@ import (
 )
 
 // patience limits each wait for a good result. It only ends a seed that would hang.
-const patience = 3 * time.Minute
+var patience = 3 * time.Minute
 
 // A run plays a scenario in two new namespaces: one with a Release, and its plain twin, which gets only approved changes.
 type run struct {
@@ -53,6 +53,8 @@ type run struct {
 	revisions map[int]values
 	// releaseReplicas is what kubectl scale release has set, or zero.
 	releaseReplicas int
+	// hasDisabledWorkload is true once the team has turned off an optional workload.
+	hasDisabledWorkload bool
 	// hasDrifted is true once kubectl has changed an object of the chart.
 	hasDrifted bool
 	// pipeline waits for the release of the written values. replaced has those that have waited for earlier values.
@@ -108,6 +110,9 @@ func (r *run) play(t *testing.T) {
 		t.Logf("seed %d: %s (%s)", r.seed, a, time.Since(start).Round(time.Second))
 	}
 	r.settle()
+	if *slow {
+		r.judgeRecords()
+	}
 }
 
 func (r *run) prepare(t *testing.T) {
@@ -180,7 +185,7 @@ func (r *run) judgePending(s situation) {
 // judge fails the test for a finding, unless it is a known difference. It returns that difference, or nil.
 func (r *run) judge(f finding, s situation) *difference {
 	r.t.Helper()
-	if known := findDifference(f, s); known != nil {
+	if known := r.findDifference(f, s); known != nil {
 		r.excused[known.id]++
 		r.t.Logf("seed %d: known difference %s (judge %s, %s)", r.seed, known.id, f.judge, f.object)
 		return known
@@ -193,6 +198,11 @@ func (r *run) judge(f finding, s situation) *difference {
 	r.findings++
 	r.t.Errorf("seed %d: FINDING at action %s\n%s", r.seed, r.actions[r.begun-1], f)
 	return nil
+}
+
+func (r *run) findDifference(f finding, s situation) *difference {
+	s.isSlow = *slow
+	return findDifference(f, s)
 }
 
 // abort ends a seed whose two namespaces can no longer be compared.
@@ -233,7 +243,7 @@ func (r *run) await(s situation, compare func(twin, ours snapshot) []finding) (k
 	var since time.Time
 	err := framework.Poll(framework.Context(), patience, func(context.Context) error {
 		findings = compare(r.cluster.takeSnapshot(r.t, r.twin), r.cluster.takeSnapshot(r.t, r.namespace))
-		isFine := !slices.ContainsFunc(findings, func(f finding) bool { return findDifference(f, s) == nil })
+		isFine := !slices.ContainsFunc(findings, func(f finding) bool { return r.findDifference(f, s) == nil })
 		if measure(&since, isFine) < confirmation {
 			return errors.New("not settled")
 		}

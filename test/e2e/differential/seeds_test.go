@@ -20,6 +20,7 @@ import (
 
 var (
 	fast        = flag.Bool("fast", false, "simulate the nodes, and judge objects instead of responses")
+	slow        = flag.Bool("slow", false, "delay the API requests and watch events of the operator and the webhook")
 	seedList    = flag.String("seeds", "1-7", "seeds and ranges, separated by commas")
 	actionCount = flag.Int("actions", 15, "number of actions of each seed")
 	shrink      = flag.Int("shrink", 0, "number of attempts to find a shorter sequence for each seed that fails")
@@ -29,6 +30,10 @@ func TestMain(m *testing.M) {
 	// A seed or a chart mostly waits. With many more, Helm starves the webhook, whose calls then time out.
 	utilruntime.Must(flag.Set("test.parallel", strconv.Itoa(2*runtime.NumCPU())))
 	flag.Parse()
+	if *slow {
+		patience *= 2
+		availableWithin *= 2
+	}
 	if *fast {
 		framework.MainIsolated(m, buildTools)
 	}

@@ -186,6 +186,9 @@ type writeOptions struct {
 func (r *run) write(v values, options writeOptions) (result receipt) {
 	was := r.written
 	r.written = &v
+	for _, w := range v.Workloads {
+		r.hasDisabledWorkload = r.hasDisabledWorkload || w.Disabled
+	}
 	switch r.tool {
 	case anyOrder:
 		err := applyDifference(r.cluster.Client(r.t, framework.Developer), r.namespace, was, v, r.rng)

@@ -35,8 +35,9 @@ const (
 	availability   judge = "5-available"       // the condition Available follows the ready Pods within availableWithin
 )
 
+var availableWithin = 30 * time.Second
+
 const (
-	availableWithin = 30 * time.Second
 	requestInterval = 200 * time.Millisecond
 	// propagationTime is how long a node may route by older endpoints, after the other node has given the new responses.
 	propagationTime = 5 * time.Second
