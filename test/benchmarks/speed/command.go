@@ -41,14 +41,14 @@ func Command(t framework.T) *cobra.Command {
 	var memory int64
 	cmd := &cobra.Command{
 		Use: "speed", Short: "Measure what an update, a promotion and an observation cost, for many Releases at once", Args: cobra.NoArgs,
-		RunE: func(*cobra.Command, []string) error {
+		RunE: func(cmd *cobra.Command, _ []string) error {
 			if o.n < 1 || o.resting < 0 || o.n+o.resting > 10000 || o.namespaces < 0 || o.namespaces > o.n || o.runs < 1 || o.rounds < 1 {
 				return errors.New("use 1 to 10000 applications, no more namespaces than applications, and at least one run and round")
 			}
 			if o.n+o.resting+oneByOne > max(1, o.namespaces)*webhook.MaxReleases {
 				return fmt.Errorf("a namespace can have %d Releases, and the single votes need %d more; use more --namespaces", webhook.MaxReleases, oneByOne)
 			}
-			if o.isEqualWork && (o.realistic || o.runs > 1) {
+			if o.isEqualWork && (o.realistic || cmd.Flags().Changed("runs")) {
 				return errors.New("use --equal-work without --realistic and --runs")
 			}
 			o.kubernetes = &atomic.Value{}
@@ -62,7 +62,7 @@ func Command(t framework.T) *cobra.Command {
 	flags.IntVar(&o.namespaces, "namespaces", 0, "number of namespaces; 0 uses 30, and also measures Countersign in one namespace")
 	flags.IntVar(&o.resting, "resting", 0, "number of further Releases, which get no second version")
 	flags.BoolVar(&o.isEqualWork, "equal-work", false, "let both tools check for 600 seconds and end the old Pods; needs root on Linux")
-	flags.IntVar(&o.runs, "runs", 1, "number of runs; the table shows their median and their range")
+	flags.IntVar(&o.runs, "runs", minRuns, "number of alternating runs; the table shows their median and their range")
 	flags.BoolVar(&o.alone, "alone", false, "measure only Countersign")
 	flags.BoolVar(&o.ungoverned, "ungoverned", false, "measure only writes in a namespace without a policy or a Release; takes about two minutes")
 	flags.IntVar(&o.rounds, "rounds", 25, "number of rounds of these writes; more rounds narrow the interval of the result")
@@ -104,7 +104,7 @@ func (o options) run(t framework.T, out io.Writer) error {
 			tr.observe = tr.observe && i == 0
 			run := tr.run(t)
 			all[tr.name] = append(all[tr.name], run)
-			run.sum(all[tr.name][0])
+			run.sum()
 		}
 	}
 	o.print(out, all, trials[0].namespaces)
@@ -116,6 +116,8 @@ func (o options) print(out io.Writer, all results, namespaces int) {
 		o.n, o.n+o.resting, namespaces, o.realistic, o.observe, o.kubernetes.Load(), runtime.NumCPU())
 	all.print(out)
 	all.printGoals(out)
+	fmt.Fprintf(out, "\nThis setup favors Countersign in two ways. It runs one operator and one webhook, and the default installation has two of each.\n"+
+		"The Releases of a namespace share its lists, so one application in each namespace needs more requests: try --namespaces=%d.\n", o.n)
 }
 
 // compareEqualWork runs the tools at the same time, each with its own API server. It measures no durations, and a change in the speed
@@ -165,7 +167,7 @@ func (o options) trials(t framework.T) (all []trial, err error) {
 func (r results) judge(out io.Writer) error {
 	crowded, line, met := ours, "", true
 	if r[oneNamespace] != nil {
-		ratio := r.median(oneNamespace, row{version, duration}) / r.median(ours, row{version, duration})
+		ratio := r.median(oneNamespace, row{untilSwitch, duration}) / r.median(ours, row{untilSwitch, duration})
 		crowded, line, met = oneNamespace, fmt.Sprintf("time=%.2f (goal %.1f) ", ratio, timeGoal), ratio <= timeGoal
 	}
 	endpoints := r.median(crowded, row{whole, endpointsBeside}) / r.median(crowded, row{whole, endpointsElsewhere})

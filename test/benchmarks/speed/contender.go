@@ -36,6 +36,8 @@ type controller struct {
 	restart func(meanwhile func() error) error
 	// rollBack asks for the first version again.
 	rollBack func(context.Context, app) error
+	// counters has a function for each row that is the increase of a counter.
+	counters map[string]func() (float64, error)
 	// gatesFirst is true if the first version needs a promotion too.
 	gatesFirst bool
 	// observed adds up the seconds of observation that the statuses of all applications report. It is nil

@@ -33,10 +33,17 @@ func (c *countersign) start(t framework.T, bed *testbed.Testbed, objects cache.C
 	c.dev = bed.Client(t, framework.Developer)
 	const webhookUser = "system:serviceaccount:" + framework.SystemNamespace + ":" + framework.WebhookName
 	observed := &atomic.Int64{}
+	metric := func(prefix string) func() (float64, error) {
+		return func() (float64, error) { return bed.Operator.ReadMetric(prefix) }
+	}
 	return controller{
 		pids: []int{bed.OperatorSupervisor.Pid(), bed.WebhookSupervisor.Pid()}, gatesFirst: true, observed: observed,
 		restart: bed.OperatorSupervisor.Restart, rollBack: c.rollBack,
 		accounts: []string{framework.OperatorUser, webhookUser, v1alpha2.ProbeUser},
+		counters: map[string]func() (float64, error){
+			reconciles:     metric(`controller_runtime_reconcile_total{controller="release",`),
+			idleReconciles: metric("countersign_idle_reconciles_total"),
+		},
 	}, c.watch(t.Context(), objects, observed, saw)
 }
 

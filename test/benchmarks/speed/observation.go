@@ -6,9 +6,14 @@ package speed
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
+	corev1 "k8s.io/api/core/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/countersign/countersign/api/v1alpha2"
 	"github.com/countersign/countersign/test/benchmarks/testbed"
 	"github.com/countersign/countersign/test/framework"
 )
@@ -34,9 +39,6 @@ func (m *meter) observation(ctx context.Context, apps []app, promotion time.Time
 	ctx, cancel := context.WithTimeoutCause(ctx, observation+time.Minute, fmt.Errorf("%s: not every application has a checkpoint", observed))
 	defer cancel()
 	fmt.Fprintf(m.testbed.Progress, "  observing until about %s\n", promotion.Add(firstCheckpoint).Format(time.TimeOnly))
-	if err := m.calm(ctx, aftermath); err != nil {
-		return err
-	}
 	began := time.Now()
 	done := func() bool { return time.Since(began) > time.Minute }
 	covered := func() float64 { return float64(len(apps)) * time.Since(began).Seconds() }
@@ -53,7 +55,24 @@ func (m *meter) observation(ctx context.Context, apps []app, promotion time.Time
 	scale := weights{checkpoint: observation.Seconds() / covered(), once: 1 / float64(len(apps))}
 	sent, err := m.requests(began)
 	m.figures.observe(samples, sent, scale)
+	if err == nil && m.observed != nil {
+		err = m.checkReplacement(ctx, apps, promotion)
+	}
 	return err
+}
+
+// checkReplacement returns an error if the costs lack the replacement of some previous Pods.
+func (m *meter) checkReplacement(ctx context.Context, apps []app, promotion time.Time) error {
+	var pods corev1.PodList
+	if err := m.admin.List(ctx, &pods, client.MatchingLabels{v1alpha2.ColorLabel: string(v1alpha2.Blue)}); err != nil {
+		return err
+	}
+	for _, pod := range pods.Items {
+		if pod.CreationTimestamp.Time.Before(promotion) && slices.Contains(apps, app{pod.Namespace, pod.Labels[v1alpha2.ReleaseLabel]}) {
+			return fmt.Errorf("%s: the count is incomplete, because Pod %s has not been replaced yet", observed, pod.Name)
+		}
+	}
+	return nil
 }
 
 // sampleUntil reads the usage each second. After done returns true, it reads once more, for the work that follows.

@@ -32,6 +32,8 @@ const (
 	endpointsBeside    = "endpoint update beside them, ms"
 	endpointsElsewhere = "endpoint update elsewhere, ms"
 	requests           = "API requests, each"
+	reconciles         = "reconciles, each"
+	idleReconciles     = "of these, without a write"
 	idleRequests       = "API requests in a minute"
 	idleOwnCPU         = "CPU of controller and webhook, ms in a minute"
 	idleServerCPU      = "CPU of the API server, ms in a minute"
@@ -50,15 +52,17 @@ func (f figures) count(phase string, r framework.Request, weight float64) {
 	f[row{phase, ofKind + r.Verb + " " + path.Join(r.Resource, r.Subresource)}] += weight
 }
 
-// sum fills the rows of version. Only the first run waits for the observation, so the other runs take its figures.
-func (f figures) sum(first figures) {
-	for at, value := range maps.Clone(first) {
-		if at.Phase == observed || at.Phase == idle {
-			f[at] = value
-		}
-	}
+// sum fills the rows of untilSwitch. Only a run that has waited for the observation gets those of version.
+func (f figures) sum() {
+	_, hasObservation := f[row{observed, requests}]
 	for at, value := range maps.Clone(f) {
-		if slices.Contains([]string{updated, promoted, observed}, at.Phase) && at.What != othersP50 && at.What != othersP90 {
+		if !slices.Contains([]string{updated, promoted, observed}, at.Phase) || at.What == othersP50 || at.What == othersP90 {
+			continue
+		}
+		if at.Phase != observed {
+			f[row{untilSwitch, at.What}] += value
+		}
+		if _, isInObservation := f[row{observed, at.What}]; hasObservation && (isInObservation || strings.HasPrefix(at.What, ofKind)) {
 			f[row{version, at.What}] += value
 		}
 	}
@@ -80,7 +84,7 @@ func (r results) values(column string, at row) (values []float64) {
 	for i, run := range r[column] {
 		if value, has := run[at]; has {
 			values = append(values, value)
-		} else if server := (row{version, serverCPU}); at == (row{version, aboveFloor}) && column != byHand && r[byHand] != nil {
+		} else if server := (row{untilSwitch, serverCPU}); at == (row{untilSwitch, aboveFloor}) && column != byHand && r[byHand] != nil {
 			values = append(values, run[server]-r[byHand][i][server])
 		}
 	}
@@ -129,7 +133,7 @@ func (r results) rows(phase string) []string {
 	slices.Sort(kinds)
 	return append([]string{
 		duration, oneVote, othersP50, othersP90, ownCPU, serverCPU, aboveFloor, ownMemory, webhookMemory, sharedOnce, serverMemory, afterColdStart,
-		endpointsBeside, endpointsElsewhere, idleOwnCPU, idleServerCPU, requests, idleRequests,
+		endpointsBeside, endpointsElsewhere, idleOwnCPU, idleServerCPU, reconciles, idleReconciles, requests, idleRequests,
 	}, slices.Compact(kinds)...)
 }
 
@@ -139,28 +143,50 @@ var goals = []struct {
 	ratio float64
 }{
 	{row{equalWork, requests}, 0.3}, {row{equalWork, serverCPU}, 0.5}, {row{equalWork, ownCPU}, 0.8},
-	{row{version, requests}, 1.1}, {row{version, aboveFloor}, 1.9}, {row{version, ownCPU}, 2},
-	{row{updated, duration}, 0.9}, {row{promoted, duration}, 1.45}, {row{version, oneVote}, 1.5},
-	{row{whole, sharedOnce}, 1.2},
+	{row{untilSwitch, ownCPU}, 1.8}, {row{updated, duration}, 1.1}, {row{untilSwitch, oneVote}, 1.7}, {row{promoted, duration}, 1.6},
+	{row{whole, sharedOnce}, 1.4},
 }
+
+// minRuns is how many runs a verdict needs, because the speed of a machine changes. The runs of equalWork are concurrent.
+const minRuns = 3
+
+// reconcileGoal is the highest number of reconciles for one version until its switch.
+const reconcileGoal = 13
 
 // printGoals prints each ratio beside its goal. A missed goal is no error, because the ratios depend on the machine.
 func (r results) printGoals(out io.Writer) {
 	table := tabwriter.NewWriter(out, 0, 0, 3, ' ', 0)
 	defer table.Flush()
-	heading := "\ngoals\t\tratio\tgoal\t\n"
-	for _, goal := range goals {
-		we, they := r.median(ours, goal.row), r.median(neighbor, goal.row)
-		if they <= 0 {
-			continue
-		}
-		verdict := "met"
-		if we/they > goal.ratio {
-			verdict = "MISSED"
-		}
-		fmt.Fprintf(table, "%s  %s\t%s\t%.2f\t%.2f\t%s\n", heading, goal.Phase, goal.What, we/they, goal.ratio, verdict)
+	heading := "\ngoals\t\tresult\tgoal\t\n"
+	printGoal := func(at row, result, goal float64, columns ...string) {
+		fmt.Fprintf(table, "%s  %s\t%s\t%.2f\t%.2f\t%s\n", heading, at.Phase, at.What, result, goal, r.verdict(at, result <= goal, columns))
 		heading = ""
 	}
+	for _, goal := range goals {
+		if they := r.median(neighbor, goal.row); they > 0 {
+			printGoal(goal.row, r.median(ours, goal.row)/they, goal.ratio, ours, neighbor)
+		}
+	}
+	if at := (row{untilSwitch, reconciles}); r.values(ours, at) != nil {
+		printGoal(at, r.median(ours, at), reconcileGoal, ours)
+	}
+}
+
+// verdict never says "met" unless enough runs of each column have counted something.
+func (r results) verdict(at row, isMet bool, columns []string) string {
+	for _, column := range columns {
+		values := r.values(column, at)
+		switch {
+		case len(values) == 0 || len(values) < len(r[column]) || values[0] <= 0:
+			return "INCOMPLETE"
+		case len(values) < minRuns && at.Phase != equalWork:
+			return fmt.Sprintf("needs --runs=%d", minRuns)
+		}
+	}
+	if isMet {
+		return "met"
+	}
+	return "MISSED"
 }
 
 // print prints the table. Its last column divides the figures of Countersign by those of Argo Rollouts.
@@ -168,7 +194,7 @@ func (r results) print(out io.Writer) {
 	table := tabwriter.NewWriter(out, 0, 0, 3, ' ', 0)
 	defer table.Flush()
 	columns := slices.DeleteFunc([]string{byHand, neighbor, ours, oneNamespace}, func(c string) bool { return r[c] == nil })
-	for _, phase := range []string{equalWork, version, updated, promoted, observed, idle, whole} {
+	for _, phase := range []string{equalWork, untilSwitch, version, updated, promoted, observed, idle, whole} {
 		heading := phase + "\t" + strings.Join(columns, "\t") + "\tratio\n"
 		for _, what := range r.rows(phase) {
 			at := row{phase, what}

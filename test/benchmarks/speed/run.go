@@ -32,12 +32,14 @@ const oneByOne = 10
 // aftermath is how long the work for an application can pause. After a switch, the operator postpones its status by up to two seconds.
 const aftermath = 2500 * time.Millisecond
 
-// The phases of a run. version is the sum of the other three.
+// The phases of a run. untilSwitch is the sum of updated and promoted, and version adds observed. The goals are for untilSwitch,
+// because Argo Rollouts has no analysis here, and never ends its old Pods.
 const (
-	version  = "one version: update, promotion and observation"
-	updated  = "update → all at the gate"
-	promoted = "votes at once → all switched"
-	observed = "observation, scaled to 600 s"
+	untilSwitch = "one version, until the switch"
+	version     = "one version: update, promotion and observation"
+	updated     = "update → all at the gate"
+	promoted    = "votes at once → all switched"
+	observed    = "observation, scaled to 600 s"
 )
 
 // These do not count for a version.
@@ -153,13 +155,16 @@ func (m *meter) phases(ctx context.Context, apps, singles []app) error {
 	if err := m.phase(ctx, step{name: promoted, apps: apps, ask: c.promote, event: switched}); err != nil {
 		return err
 	}
+	// The observation follows without a gap, so that all work for the applications counts in one of the phases.
+	if m.observe && len(m.pids) > 0 {
+		if err := m.observation(ctx, apps, promotion); err != nil {
+			return err
+		}
+	}
 	single := step{name: oneVote, apps: singles, ask: c.promote, event: switched}
 	p, err := single.runEach(ctx, m.board, func() error { return m.calm(ctx, time.Second) })
-	m.figures[row{version, oneVote}] = ms(p.at(50))
-	if err != nil || !m.observe || len(m.pids) == 0 {
-		return err
-	}
-	return m.observation(ctx, apps, promotion)
+	m.figures[row{untilSwitch, oneVote}] = ms(p.at(50))
+	return err
 }
 
 // coldStart requests a rollback while no controller runs, and measures the time from the start of the process. That includes the wait
@@ -224,6 +229,10 @@ func (m *meter) phase(ctx context.Context, s step) error {
 
 // countCosts divides the CPU time and the requests of some work among a number of applications.
 func (m *meter) countCosts(ctx context.Context, name string, apps int, work func() error) error {
+	each := 1 / float64(apps)
+	if err := m.addCounters(name, -each); err != nil {
+		return err
+	}
 	began := time.Now()
 	before, err := m.usage()
 	if err != nil {
@@ -239,7 +248,6 @@ func (m *meter) countCosts(ctx context.Context, name string, apps int, work func
 	if err != nil {
 		return err
 	}
-	each := 1 / float64(apps)
 	for i, used := range after {
 		m.figures[row{name, cpuRows[i]}] += each * ms(used.CPU-before[i].CPU)
 		m.figures[row{whole, memoryRows[i]}] = float64(used.Peak >> 20)
@@ -248,7 +256,19 @@ func (m *meter) countCosts(ctx context.Context, name string, apps int, work func
 	for _, r := range sent {
 		m.figures.count(name, r, each)
 	}
-	return err
+	return errors.Join(err, m.addCounters(name, each))
+}
+
+// addCounters adds the weighted values of the contender's counters to the rows of a phase.
+func (m *meter) addCounters(phase string, weight float64) error {
+	for what, read := range m.counters {
+		value, err := read()
+		if err != nil {
+			return err
+		}
+		m.figures[row{phase, what}] += weight * value
+	}
+	return nil
 }
 
 // samplePss keeps the highest memory of the contender. Linux has no peak of this figure.

@@ -21,43 +21,53 @@ func TestRealisticTemplate(t *testing.T) {
 }
 
 func TestGoals(t *testing.T) {
-	run := func(seconds, sent float64) []figures {
-		return []figures{{{updated, duration}: seconds, {version, requests}: sent}}
+	runs := func(seconds ...float64) (all []figures) {
+		for _, s := range seconds {
+			all = append(all, figures{{updated, duration}: s})
+		}
+		return all
 	}
-	var out strings.Builder
-	results{neighbor: run(10, 10), ours: run(8, 12)}.printGoals(&out)
-	want := "goals ratio goal " + version + " " + requests + " 1.20 1.10 MISSED " + updated + " " + duration + " 0.80 0.90 met"
-	if got := strings.Join(strings.Fields(out.String()), " "); got != want {
-		t.Errorf("got  %s\nwant %s", got, want)
+	for want, ourRuns := range map[string][]figures{
+		"0.80 1.10 met":            runs(7, 8, 20),
+		"1.20 1.10 MISSED":         runs(7, 12, 20),
+		"0.80 1.10 needs --runs=3": runs(8),
+		"0.80 1.10 INCOMPLETE":     append(runs(8, 8, 8), figures{}),
+		"0.00 1.10 INCOMPLETE":     runs(0, 0, 0),
+	} {
+		var out strings.Builder
+		results{neighbor: runs(10, 10, 10), ours: ourRuns}.printGoals(&out)
+		if got := strings.Join(strings.Fields(out.String()), " "); got != "goals result goal "+updated+" "+duration+" "+want {
+			t.Errorf("got %s, want %s", got, want)
+		}
 	}
 }
 
 func TestTable(t *testing.T) {
 	runs := func(values ...float64) (all []figures) {
 		for _, v := range values {
-			all = append(all, figures{{version, serverCPU}: v})
+			all = append(all, figures{{untilSwitch, serverCPU}: v})
 		}
 		return all
 	}
 	var out strings.Builder
 	results{byHand: runs(10, 10, 10), neighbor: runs(50, 30, 20), ours: runs(60, 60, 60)}.print(&out)
-	want := version + " floor Argo Rollouts Countersign ratio " + serverCPU + " 10.0 30.0 (20.0–50.0) 60.0 2.00 " +
+	want := untilSwitch + " floor Argo Rollouts Countersign ratio " + serverCPU + " 10.0 30.0 (20.0–50.0) 60.0 2.00 " +
 		aboveFloor + " - 20.0 (10.0–40.0) 50.0 2.50"
 	if got := strings.Join(strings.Fields(out.String()), " "); got != want {
 		t.Errorf("got  %s\nwant %s", got, want)
 	}
 }
 
-func TestVersionIsTheSumOfItsPhases(t *testing.T) {
+func TestOnlyARunWithItsObservationHasAWholeVersion(t *testing.T) {
 	first := figures{{updated, requests}: 10, {promoted, requests}: 5, {observed, requests}: 4, {updated, othersP50}: 7, {idle, idleRequests}: 30}
 	second := figures{{updated, requests}: 12, {promoted, requests}: 5}
-	first.sum(first)
-	second.sum(first)
-	if a, b := first[row{version, requests}], second[row{version, requests}]; a != 19 || b != 21 {
-		t.Errorf("a version has %v and %v requests, want 19 and 21", a, b)
+	first.sum()
+	second.sum()
+	if a, b := first[row{untilSwitch, requests}], second[row{untilSwitch, requests}]; a != 15 || b != 17 {
+		t.Errorf("until the switch, there are %v and %v requests, want 15 and 17", a, b)
 	}
-	if len(first) != 6 {
-		t.Errorf("other rows are added up: %v", first)
+	if first[row{version, requests}] != 19 || len(first) != 7 || len(second) != 3 {
+		t.Errorf("the runs have the rows %v and %v", first, second)
 	}
 }
 
@@ -107,7 +117,7 @@ func TestObservationCountsTheReplacementOfPodsOnce(t *testing.T) {
 
 func TestJudge(t *testing.T) {
 	run := func(seconds, beside float64) []figures {
-		return []figures{{{version, duration}: seconds, {whole, endpointsBeside}: beside, {whole, endpointsElsewhere}: 1}}
+		return []figures{{{untilSwitch, duration}: seconds, {whole, endpointsBeside}: beside, {whole, endpointsElsewhere}: 1}}
 	}
 	for name, c := range map[string]struct {
 		runs results

@@ -76,7 +76,7 @@ func (b *Testbed) installManifests(t framework.T) {
 
 func (b *Testbed) startProcesses(t framework.T, options Options) {
 	removeStaleCgroups()
-	b.PrepareProcesses(t)
+	b.PrepareProcesses(t, "--metrics-secure=false")
 	if options.Memory > 0 {
 		b.Operator.Memory = options.Memory
 		b.Operator.Args = append(b.Operator.Args, fmt.Sprint("--memory-limit=", options.Memory))
