@@ -70,6 +70,8 @@ func unavoidable(selector any) bool {
 		"map[matchExpressions:[map[key:countersign.dev/release operator:DoesNotExist]]]",
 		// The webhook only repairs such a Pod, and pods-run-as-approved judges it.
 		"map[matchExpressions:[map[key:countersign.dev/pin operator:Exists]]]",
+		// Only the operator can remove this label, and the webhook for it only shows a status.
+		"map[matchExpressions:[map[key:countersign.dev/template-of operator:Exists]]]",
 		// Without the label of Velero, a request only loses the exception for restores.
 		"map[matchExpressions:[map[key:velero.io/restore-name operator:Exists] map[key:countersign.dev/release operator:Exists]]]",
 	}, fmt.Sprint(selector))
