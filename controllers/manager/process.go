@@ -147,8 +147,12 @@ func (p *process) newLeaderLock() (resourcelock.Interface, error) {
 		resourcelock.ResourceLockConfig{Identity: p.options.leaderIdentity}, p.config, renewDeadline)
 }
 
-// closeTimeout is the time limit for process.closers.
-const closeTimeout = 3 * time.Second
+const (
+	// closeTimeout is the time limit for process.closers.
+	closeTimeout = 3 * time.Second
+	// restoreRecordTimeout is longer, because a control plane is often slow after its restore.
+	restoreRecordTimeout = 20 * time.Second
+)
 
 // shutDown runs after the manager has stopped with err. It stores an AuditRecord if a restore of etcd stopped the
 // manager, and sends the remaining notifications and traces. It returns the error with which the process ends.
@@ -156,11 +160,14 @@ func (p *process) shutDown(ctx context.Context, err error) error {
 	if cause := context.Cause(ctx); errors.Is(cause, caches.ErrRestored) {
 		err = cause
 	}
+	if errors.Is(err, caches.ErrRestored) && p.recordRestore != nil {
+		recordCtx, cancel := context.WithTimeout(context.WithoutCancel(ctx), restoreRecordTimeout)
+		defer cancel()
+		err = errors.Join(err, p.recordRestore(recordCtx))
+	}
+
 	closeCtx, cancel := context.WithTimeout(context.WithoutCancel(ctx), closeTimeout)
 	defer cancel()
-	if errors.Is(err, caches.ErrRestored) && p.recordRestore != nil {
-		err = errors.Join(err, p.recordRestore(closeCtx))
-	}
 	for _, closer := range p.closers {
 		if err := closer(closeCtx); err != nil {
 			p.mgr.GetLogger().Info("Some notifications or traces were not sent before the process stopped", "error", err.Error())

@@ -13,8 +13,9 @@ import (
 	"github.com/countersign/countersign/internal/rollout/world"
 )
 
-// labelTime is how long a new Release waits for the label of its namespace before it reports a fault.
-const labelTime = 10 * time.Second
+// labelTime is how long a new Release waits for the label of its namespace before it reports a fault. Deployment tools then give up,
+// so it leaves time for a dozen slow lists.
+const labelTime = time.Minute
 
 func labelDeadline(in *world.World) time.Time { return in.Release.CreationTimestamp.Add(labelTime) }
 

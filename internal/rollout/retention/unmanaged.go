@@ -85,7 +85,7 @@ func (u *Planner) listUnmanagedWorkloads() {
 	}
 }
 
-// listingGrace is how long a new candidate can lack its list before the status says so. It spares an ordinary release a write.
+// listingGrace is how long a new candidate or a new leader can lack the list before the status says so. That usually spares two writes.
 const listingGrace = 2 * time.Second
 
 // approversLackList reports whether people can vote now, although the operator is still reading the list.
@@ -94,8 +94,8 @@ func (u *Planner) approversLackList() bool {
 	if cand == nil || cand.Digest == "" || (cand.TestTime == nil && cand.Size != v1alpha2.NoSize) {
 		return false
 	}
-	u.out.WakeBy(cand.StartTime.Add(listingGrace))
-	return u.in.HasPassed(cand.StartTime.Add(listingGrace))
+	firstRequest := slices.MaxFunc([]time.Time{cand.StartTime.Time, u.in.WatchedSince}, time.Time.Compare)
+	return u.out.IsDue(firstRequest.Add(listingGrace))
 }
 
 // markUnread adds an entry that stands for the missing list. Until that arrives, no object is known to be unchanged.
