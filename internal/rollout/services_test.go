@@ -419,10 +419,10 @@ func TestServiceIsListedFirst(t *testing.T) {
 		},
 		"the namespace has no label yet": func(t *testing.T) {
 			w := newModel(t, func(w *model) { w.unlisted, w.ungoverned, w.rel.CreationTimestamp.Time = true, true, w.now })
-			if d := rollout.Decide(w.observe()); len(d.Actions)+len(d.Status.Conditions) > 0 || !d.WakeAt.Equal(w.now.Add(10*time.Second)) {
+			if d := rollout.Decide(w.observe()); len(d.Actions)+len(d.Status.Conditions) > 0 || !d.WakeAt.Equal(w.now.Add(time.Minute)) {
 				t.Errorf("a new Release does not wait: %+v", d)
 			}
-			w.now = w.now.Add(10 * time.Second)
+			w.now = w.now.Add(time.Minute)
 			w.run()
 			w.wantsCondition(v1alpha2.ConditionStalled, metav1.ConditionTrue, v1alpha2.ReasonNamespaceNotGoverned)
 		},
