@@ -65,8 +65,8 @@ spec:
       (variables.receipt == variables.oldReceipt ? !variables.changesContent : variables.receipt != '')
     messageExpression: >-
       'The author of ' + request.kind.kind + ' ' + object.metadata.name + ' is now unknown, because the Countersign webhook ' +
-      'did not respond in time, or could not sign. If a Release uses it, its next version needs one more approval, or ' +
-      'cannot be approved. To avoid that, undo this change and apply it again'
+      'did not respond in time, or could not sign. If a Release uses it, these values need one more approval, or break-glass ' +
+      'if the policy denies unknown authors. Applying them again does not help, but undoing them does'
   - expression: "request.resource.resource != 'networkpolicies'"
     message: >-
       The Pods of Releases now accept only the traffic that a NetworkPolicy allows. If no other policy allows the traffic

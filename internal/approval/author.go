@@ -49,7 +49,7 @@ func (s Subject) explainDenial(denial Explanation) string {
 		}
 	}
 	if !s.IsFirst && cause == v1alpha2.CauseChanged {
-		denial.Advice = "a person has to apply the active revision and then the change, or to create that object again, " +
+		denial.Advice = "a person has to apply the active revision and then other values, because the same ones keep their unknown author, " +
 			"or the policy has to allow an extra approval instead"
 	}
 	workloadKinds := []v1alpha2.ConfigKind{v1alpha2.Deployment, v1alpha2.CronJobKind}

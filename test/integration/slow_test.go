@@ -128,7 +128,7 @@ func TestAChangeThatLosesItsAuthorGetsAWarning(t *testing.T) {
 }
 
 // This follows the advice of that warning.
-func TestUndoingAnUnsignedChangeRestoresItsAuthor(t *testing.T) {
+func TestOnlyUnsignedValuesLackTheirAuthor(t *testing.T) {
 	exclusivePool.join(t)
 	s := openShop(t)
 	s.writeSettings(t, "dev", "one")
@@ -143,7 +143,7 @@ func TestUndoingAnUnsignedChangeRestoresItsAuthor(t *testing.T) {
 
 	s.writeSettings(t, "dev", "one")
 	s.AwaitStable(t)
-	s.writeSettings(t, "dev", "two")
+	s.writeSettings(t, "dev", "three")
 	s.awaitAuthors(t, "dev")
 	if unknown := s.Release(t).Status.Candidate.UnknownAuthors; len(unknown) > 0 {
 		t.Errorf("it is still unknown who changed %s", unknown)
