@@ -98,7 +98,8 @@ func onlyPreparesCandidate(rel *v1alpha2.Release, before, after client.Object) b
 		}
 		mayServe := slices.ContainsFunc([]*v1alpha2.RevisionStatus{&status.Active.RevisionStatus, status.RollbackRevision()}, hasItsLabel)
 		isIdle := now.Labels[v1alpha2.ColorLabel] == string(status.Active.Color.Other())
-		return isIdle && !mayServe && isHealthyWorkloadPod(now) && observe.IsReady(now) && now.DeletionTimestamp == nil
+		isReady := isHealthyWorkloadPod(now) && observe.IsReady(now) && now.DeletionTimestamp == nil
+		return isIdle && !mayServe && isReady
 	case *corev1.Service, *discoveryv1.EndpointSlice:
 		isPreview := func(o client.Object) bool {
 			return o == nil || o.GetLabels()[v1alpha2.RoleLabel] == v1alpha2.RolePreview

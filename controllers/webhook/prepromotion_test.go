@@ -12,6 +12,8 @@ import (
 	"time"
 
 	admissionv1 "k8s.io/api/admission/v1"
+	appsv1 "k8s.io/api/apps/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/webhook/admission"
@@ -69,5 +71,20 @@ func TestAFailedListStartsNoFirstPod(t *testing.T) {
 	response := w.handleFirstPods(t.Context(), admission.Request{AdmissionRequest: admissionv1.AdmissionRequest{Object: replicaSet}})
 	if response.Allowed || !strings.Contains(response.Result.Message, "as soon as the API server says") {
 		t.Errorf("the first ReplicaSet gets %+v", response.Result)
+	}
+}
+
+// The creation of a Deployment can have had no time to find its Release, and then it is not paused.
+func TestADeploymentWithoutAChartWaitsForItsRelease(t *testing.T) {
+	rel := manifest()
+	rel.Labels = map[string]string{"deployments.countersign.dev/mail": "true"}
+	for name, wantAllowed := range map[string]bool{"mail": false, "other": true} {
+		deployment := &appsv1.Deployment{ObjectMeta: metav1.ObjectMeta{Namespace: rel.Namespace, Name: name, CreationTimestamp: metav1.Now()}}
+		var req admission.Request
+		req.Namespace = rel.Namespace
+		req.Object.Raw = []byte(`{"metadata":{"ownerReferences":[{"kind":"Deployment","name":"` + name + `","controller":true}]}}`)
+		if response := webhook(t, rel.DeepCopy(), deployment).handleFirstPods(t.Context(), req); response.Allowed != wantAllowed {
+			t.Errorf("the first ReplicaSet of %s gets %+v", name, response.Result)
+		}
 	}
 }

@@ -6,6 +6,7 @@ package webhook
 import (
 	"context"
 	"testing"
+	"testing/synctest"
 
 	appsv1 "k8s.io/api/apps/v1"
 	authorizationv1 "k8s.io/api/authorization/v1"
@@ -145,6 +146,20 @@ func TestTakingOverAnAbandonedWorkloadNeedsThePermission(t *testing.T) {
 			t.Errorf("%s: got %q (%+v), want %q", name, reason, response.Result, c.refused)
 		}
 	}
+}
+
+func TestASlowReadSkipsNoPermission(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		was := stored(t)
+		now := was.DeepCopy()
+		now.Spec.Workloads = []v1alpha2.WorkloadRef{{Name: "mail", Strategy: v1alpha2.InPlace}}
+		w := webhook(t, prod())
+		w.Access = withoutDeployment{name: "mail-active"}
+		w.Live = silentServer{}
+		if response, reason := w.reviewRelease(t.Context(), updating(t, person(dev), was, now)); reason != "Timeout" {
+			t.Errorf("a possible takeover gets %q (%+v)", reason, response.Result)
+		}
+	})
 }
 
 // votersOnly is an RBAC that denies every update.

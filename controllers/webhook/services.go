@@ -217,7 +217,8 @@ func (w ServiceWebhook) signRoute(ctx context.Context, req admission.Request, st
 // GitOps tools delete that Deployment next, and nothing would serve until approval.
 func (w *Webhook) checkReplacement(ctx context.Context, r *request) error {
 	hasInlineTemplate := r.new.Workloads()[0].Source == ""
-	if !r.isCreate() || !hasInlineTemplate || len(r.new.Spec.Services) == 0 || w.Live == nil || r.isSelfTest(w.OperatorUser) {
+	mayReplace := r.isCreate() && hasInlineTemplate && len(r.new.Spec.Services) > 0
+	if !mayReplace || w.Live == nil || r.isSelfTest(w.OperatorUser) {
 		return nil
 	}
 

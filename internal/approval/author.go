@@ -49,8 +49,8 @@ func (s Subject) explainDenial(denial Explanation) string {
 		}
 	}
 	if !s.IsFirst && cause == v1alpha2.CauseChanged {
-		denial.Advice = "a person has to apply the active revision and then other values, because the same ones keep their unknown author, " +
-			"or the policy has to allow an extra approval instead"
+		denial.Advice = "a person has to apply the active revision and then other values, " +
+			"because the same ones keep their unknown author. Or the policy has to allow an extra approval instead"
 	}
 	workloadKinds := []v1alpha2.ConfigKind{v1alpha2.Deployment, v1alpha2.CronJobKind}
 	if cause == v1alpha2.CauseMissing && slices.Contains(workloadKinds, s.UnknownAuthors[0].Kind) {

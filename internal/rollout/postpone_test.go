@@ -5,13 +5,16 @@ package rollout_test
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 	"time"
 
-	"github.com/countersign/countersign/api/v1alpha2"
-	"github.com/countersign/countersign/internal/rollout/effect"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/countersign/countersign/api/v1alpha2"
+	"github.com/countersign/countersign/internal/rollout"
+	"github.com/countersign/countersign/internal/rollout/effect"
 )
 
 // postponing is a stable Release whose operator postpones writes from now on.
@@ -167,4 +170,23 @@ func TestWritesThatCannotWait(t *testing.T) {
 		w.step()
 		w.wants(v1alpha2.PhaseRollingBack)
 	})
+}
+
+func TestAPromotionThatAwaitsItsTurnSaysSoLater(t *testing.T) {
+	w := postponing(t)
+	w.edit("v2")
+	w.run()
+	w.approve("bob")
+	in := w.observe()
+	in.Audit.AwaitsTurn = true
+	d := rollout.Decide(in)
+	if d.Promotes() || !strings.Contains(d.Status.WaitingFor, "the audit records of other Releases") {
+		t.Fatalf("it promotes: %t, and waits for %s", d.Promotes(), d.Status.WaitingFor)
+	}
+	for waited, want := range map[time.Duration]bool{0: true, 10 * time.Second: true, 20 * time.Second: false} {
+		in.PostponedSince = in.Now.Add(-waited)
+		if _, postponed := rollout.Postpone(&in, d); postponed != want {
+			t.Errorf("after %s, the status is postponed: %t", waited, postponed)
+		}
+	}
 }

@@ -35,7 +35,8 @@ func (s *Session) ConfigDiffers(ctx context.Context, snapshots []v1alpha2.Config
 // readData asks for the permission first, because security teams alert on denied requests for Secrets.
 func (s *Session) readData(ctx context.Context, kind v1alpha2.ConfigKind, name string) (data map[string][]byte, isRead bool) {
 	key := s.Key(name)
-	get := authorizationv1.ResourceAttributes{Namespace: key.Namespace, Verb: "get", Resource: strings.ToLower(string(kind)) + "s", Name: name}
+	resource := strings.ToLower(string(kind)) + "s"
+	get := authorizationv1.ResourceAttributes{Namespace: key.Namespace, Verb: "get", Resource: resource, Name: name}
 	if allowed, _ := s.isAllowed(ctx, get); !allowed {
 		return nil, false
 	}
