@@ -13,6 +13,7 @@ import (
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/webhook/admission"
 
@@ -96,7 +97,9 @@ func mayAwaitRelease(workload client.Object) bool {
 	case *batchv1.CronJob:
 		return workload.Status.LastScheduleTime == nil
 	case *batchv1.Job:
-		return hook.IsOrdinaryJobOfChart(workload) && hook.HasHadNoPod(workload)
+		// The operator completes a delayed Job through its status. The Job controller can see that late, and still request a Pod.
+		isComplete := workload.Status.Succeeded >= ptr.Deref(workload.Spec.Completions, 1)
+		return hook.IsOrdinaryJobOfChart(workload) && (hook.HasHadNoPod(workload) || isComplete)
 	}
 	return true
 }

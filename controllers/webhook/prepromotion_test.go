@@ -13,6 +13,7 @@ import (
 
 	admissionv1 "k8s.io/api/admission/v1"
 	appsv1 "k8s.io/api/apps/v1"
+	batchv1 "k8s.io/api/batch/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -85,6 +86,26 @@ func TestADeploymentWithoutAChartWaitsForItsRelease(t *testing.T) {
 		req.Object.Raw = []byte(`{"metadata":{"ownerReferences":[{"kind":"Deployment","name":"` + name + `","controller":true}]}}`)
 		if response := webhook(t, rel.DeepCopy(), deployment).handleFirstPods(t.Context(), req); response.Allowed != wantAllowed {
 			t.Errorf("the first ReplicaSet of %s gets %+v", name, response.Result)
+		}
+	}
+}
+
+func TestAJobThatTheOperatorHasCompletedGetsNoPod(t *testing.T) {
+	ofChart := map[string]string{"meta.helm.sh/release-name": "shop"}
+	for name, c := range map[string]struct {
+		status      batchv1.JobStatus
+		wantAllowed bool
+	}{
+		"the operator has counted a success": {batchv1.JobStatus{Succeeded: 1}, false},
+		"a Pod of its own has failed":        {batchv1.JobStatus{Failed: 1}, true},
+	} {
+		job := &batchv1.Job{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "migrate", Annotations: ofChart, CreationTimestamp: metav1.Now()}}
+		job.Status = c.status
+		var req admission.Request
+		req.Namespace = job.Namespace
+		req.Object.Raw = []byte(`{"metadata":{"ownerReferences":[{"kind":"Job","name":"migrate","controller":true}]}}`)
+		if response := webhook(t, job).handleFirstPods(t.Context(), req); response.Allowed != c.wantAllowed {
+			t.Errorf("if %s, a Pod gets %+v", name, response.Result)
 		}
 	}
 }
