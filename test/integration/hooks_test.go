@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -79,7 +80,15 @@ func TestAHookOverwritesNoOtherSecret(t *testing.T) {
 	s.Apply(t, framework.Admin, other)
 	s.Apply(t, "dev", s.hookJob("migrate-1", "countersign.local/migrations:v1", preUpgrade))
 
-	// The operator handles the hooks of a namespace together, so it has seen the first Job when it has stored this one.
+	// The next Job has to be newer, and creation times have whole seconds.
+	nextSecond := time.Now().Add(time.Second)
+	framework.Eventually(t, "the operator has tried to store the Job", func() error {
+		log, err := os.ReadFile(s.Operator.Log)
+		if !strings.Contains(string(log), "store hook "+s.Namespace+"/migrate-1: another Secret") || time.Now().Before(nextSecond) {
+			return fmt.Errorf("its log does not say so yet (error: %q)", text(err))
+		}
+		return nil
+	})
 	s.runHook(t, "v1")
 	secret, err := s.admin.resource("secrets", s.Namespace).Get(framework.Context(), other.GetName(), metav1.GetOptions{})
 	if err != nil || fmt.Sprint(secret.Object["data"]) != fmt.Sprint(other.Object["data"]) {
