@@ -33,31 +33,42 @@ const (
 // nil for a new object, and after for a deleted one. Most events of a release only report the operator's own writes, or steps toward
 // the event that it waits for. The simulation uses this function too.
 func EventDelay(rel *v1alpha2.Release, before, after client.Object) time.Duration {
-	switch {
-	case isEchoAtRest(before, after):
+	switch echo := echoOf(before, after); {
+	case echo != nil && isAtRest(echo):
 		return echoDelay
-	case onlyReportsProgress(before, after), onlyPreparesCandidate(rel, before, after):
+	case echo != nil && beginsPromotion(echo), onlyReportsProgress(before, after), onlyPreparesCandidate(rel, before, after):
 		return progressDelay
 	}
 	return 0
 }
 
-// isEchoAtRest reports whether an event has only one write of the status, after which the Release waits for approvals or for the end
-// of its observation.
-func isEchoAtRest(before, after client.Object) bool {
+// echoOf returns the Release of an event that has only one write of its status, and otherwise nil.
+func echoOf(before, after client.Object) *v1alpha2.Release {
 	was, existed := before.(*v1alpha2.Release)
 	now, exists := after.(*v1alpha2.Release)
 	if !existed || !exists || now.Status.Writes != was.Status.Writes+1 {
-		return false
-	}
-	status := &now.Status
-	isWaiting := status.Phase == v1alpha2.PhaseAwaitingApproval || status.Phase == v1alpha2.PhaseObserving
-	if !isWaiting || status.Switch.InFlight() || priorityOf(now, status) != progressPriority {
-		return false
+		return nil
 	}
 	metadata := was.ObjectMeta
 	metadata.ResourceVersion = now.ResourceVersion
-	return equality.Semantic.DeepEqual(metadata, now.ObjectMeta)
+	if !equality.Semantic.DeepEqual(metadata, now.ObjectMeta) {
+		return nil
+	}
+	return now
+}
+
+// isAtRest reports whether a Release waits for approvals, or for the end of its observation.
+func isAtRest(rel *v1alpha2.Release) bool {
+	status := &rel.Status
+	isWaiting := status.Phase == v1alpha2.PhaseAwaitingApproval || status.Phase == v1alpha2.PhaseObserving
+	return isWaiting && !status.Switch.InFlight() && priorityOf(rel, status) == progressPriority
+}
+
+// beginsPromotion reports whether the event of a switched Service follows.
+func beginsPromotion(rel *v1alpha2.Release) bool {
+	sw := rel.Status.Switch
+	patchesServices := sw.IsPatchingServices() && len(sw.To.Services) > 0
+	return patchesServices && sw.Reason.Promotes() && priorityOf(rel, &rel.Status) != rollbackPriority
 }
 
 // onlyReportsProgress reports whether an event is about a Pod that is still starting, or a Deployment that is still busy. Such events come

@@ -33,6 +33,11 @@ func TestNoEventThatARollbackAwaitsIsDelayed(t *testing.T) {
 	requested := func(rel *v1alpha2.Release) { rel.Annotations = map[string]string{v1alpha2.RollbackAnnotation: "d2"} }
 	labeled := func(rel *v1alpha2.Release) { rel.Labels = map[string]string{"team": "shop"} }
 	failing := func(rel *v1alpha2.Release) { rel.Status.Active.UnreadyTime = &metav1.Time{} }
+	switching := func(reason v1alpha2.SwitchReason) func(*v1alpha2.Release) {
+		return func(rel *v1alpha2.Release) {
+			rel.Status.Switch = &v1alpha2.SwitchStatus{Reason: reason, To: v1alpha2.RevisionStatus{Services: make([]v1alpha2.RoutedService, 1)}}
+		}
+	}
 	readyPod := func(color v1alpha2.Color, revision string) *corev1.Pod {
 		pod := &corev1.Pod{}
 		pod.Labels = map[string]string{v1alpha2.ColorLabel: string(color), v1alpha2.RevisionLabel: revision}
@@ -54,6 +59,8 @@ func TestNoEventThatARollbackAwaitsIsDelayed(t *testing.T) {
 		"two statuses in one event":    {atGate(), atGate(), atGate(written, written), 0},
 		"a status with a failure":      {atGate(), atGate(), atGate(written, failing), 0},
 		"a status during a rollback":   {atGate(), atGate(requested), atGate(requested, written), 0},
+		"the commit of a promotion":    {atGate(), atGate(), atGate(written, switching(v1alpha2.SwitchPromote)), progressDelay},
+		"the commit of a rollback":     {atGate(), atGate(), atGate(written, switching(v1alpha2.SwitchRollback)), 0},
 		"a ready Pod of the candidate": {atGate(), nil, readyPod(v1alpha2.Green, "v3"), progressDelay},
 		"a ready Pod of the target":    {atGate(), nil, readyPod(v1alpha2.Green, "v1"), 0},
 		"a ready active Pod":           {atGate(), nil, readyPod(v1alpha2.Blue, "v2"), 0},

@@ -135,7 +135,7 @@ func (r *Reconciler) SetupWithManager(ctx context.Context, mgr ctrl.Manager, o O
 	))
 	onlySpec := builder.WithPredicates(predicate.Funcs{UpdateFunc: specChanged})
 	workers := max(1, o.Workers)
-	r.turns.limit = workers / 4
+	r.turns.limit = workers / 2 // With fewer turns, the chain would wait for the next commit.
 	labeled := handler.EnqueueRequestsFromMapFunc(byLabel)
 	byEndpoints := handler.EnqueueRequestsFromMapFunc(r.byEndpoints)
 	b := ctrl.NewControllerManagedBy(mgr).

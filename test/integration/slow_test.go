@@ -25,7 +25,7 @@ func TestSlowRecordsCancelNoPromotion(t *testing.T) {
 	exclusivePool.join(t)
 	s := openShop(t)
 	var apps []*framework.App
-	for i := range 10 {
+	for i := range 14 {
 		app := &framework.App{Cluster: s.Cluster, Namespace: s.Namespace, Name: fmt.Sprint("app-", i), Defaults: s.Defaults}
 		s.createAsDev(t, framework.Unstructured(t, framework.NewService(s.Namespace, app.Name)))
 		s.Apply(t, "dev", app.Manifest("v1"))
