@@ -188,8 +188,13 @@ func (o *oracle) previousPodsKept(r record, earlierChange int64) {
 	}
 	version, _ := number(active.ResourceVersion)
 	isOutdated := o.excused(r.actor, earlierChange, kindPod) || o.excused(r.actor, version, kindDeployment)
-	if left < *active.Spec.Replicas && !isOutdated && !o.excused(r.actor, o.editedAt, kindRelease) {
-		o.sim.violate("I3", "Pod %s is deleted, which leaves the rollback target %d of %d ready Pods", was.Name, left, *active.Spec.Replicas)
+	wanted := *active.Spec.Replicas
+	scalesWithRelease := rel.Spec.Replicas != nil && workload == rel.Workloads()[0].Name
+	if scalesWithRelease && rel.Annotations[v1alpha2.DeferredReplicasAnnotation] == "" {
+		wanted = min(wanted, *rel.Spec.Replicas) // The same decision may scale the active Deployment down afterward.
+	}
+	if left < wanted && !isOutdated && !o.excused(r.actor, o.editedAt, kindRelease) {
+		o.sim.violate("I3", "Pod %s is deleted, which leaves the rollback target %d of %d ready Pods", was.Name, left, wanted)
 	}
 }
 
