@@ -75,7 +75,7 @@ operator:
   replicas: 2
   # Resource requests and limits of the container. The Go garbage collector also uses the memory
   # limit.
-  resources: {"requests": {"cpu": "100m", "memory": "64Mi"}, "limits": {"memory": "256Mi"}}
+  resources: {"requests": {"cpu": "250m", "memory": "64Mi"}, "limits": {"memory": "256Mi"}}
   # Additional labels of the Pods.
   podLabels: {}
   # Annotations of the Pods.
@@ -120,7 +120,7 @@ webhook:
   # still work.
   replicas: 2
   # Requests and limits of the container.
-  resources: {"requests": {"cpu": "100m", "memory": "64Mi"}, "limits": {"memory": "256Mi"}}
+  resources: {"requests": {"cpu": "250m", "memory": "64Mi"}, "limits": {"memory": "256Mi"}}
   # Additional labels of the Pods.
   podLabels: {}
   # Annotations of the Pods.
