@@ -5,7 +5,6 @@ package webhook
 
 import (
 	"context"
-	"encoding/json"
 	"net/http"
 	"net/http/httptest"
 	"strings"
@@ -28,22 +27,22 @@ import (
 	"github.com/countersign/countersign/internal/server/access"
 )
 
-func TestSlowReadsDoNotFailTheCreationOfARelease(t *testing.T) {
-	rel := manifest()
-	rel.Spec.Template = corev1.PodTemplateSpec{}
-	rel.Spec.Workloads = []v1alpha2.WorkloadRef{{Name: "shop"}, {Name: "mail", Strategy: v1alpha2.InPlace}}
-	rel.Spec.PrePromotionJobs = []v1alpha2.PrePromotionJob{{Name: "migrate", Args: []string{"migrate"}}}
-	raw, err := json.Marshal(rel)
-	if err != nil {
-		t.Fatal(err)
-	}
-	var req admission.Request
+func creationByDev(t *testing.T, rel *v1alpha2.Release) (req admission.Request) {
 	req.Namespace = rel.Namespace
 	req.UID = "n1"
 	req.Operation = admissionv1.Create
 	req.UserInfo.Username = dev
 	req.UserInfo.Extra = map[string]authenticationv1.ExtraValue{identity.CredentialID: {"JTI=1"}}
-	req.Object.Raw = raw
+	req.Object.Raw = encoded(t, rel)
+	return req
+}
+
+func TestSlowReadsDoNotFailTheCreationOfARelease(t *testing.T) {
+	rel := manifest()
+	rel.Spec.Template = corev1.PodTemplateSpec{}
+	rel.Spec.Workloads = []v1alpha2.WorkloadRef{{Name: "shop"}, {Name: "mail", Strategy: v1alpha2.InPlace}}
+	rel.Spec.PrePromotionJobs = []v1alpha2.PrePromotionJob{{Name: "migrate", Args: []string{"migrate"}}}
+	req := creationByDev(t, rel)
 
 	w := webhook(t, prod())
 	w.Live = interceptor.NewClient(w.Live.(client.WithWatch), interceptor.Funcs{
@@ -86,13 +85,7 @@ func TestSlowPermissionsOnlyDelayARelease(t *testing.T) {
 	rel.Spec.Template = corev1.PodTemplateSpec{}
 	rel.Spec.Workloads = []v1alpha2.WorkloadRef{{Name: "shop"}, {Name: "report", Kind: "CronJob"}}
 	rel.Spec.PrePromotionJobs = []v1alpha2.PrePromotionJob{{Name: "migrate", JobRef: &v1alpha2.HookRef{Name: "migrate"}}}
-	var req admission.Request
-	req.Namespace = rel.Namespace
-	req.UID = "n1"
-	req.Operation = admissionv1.Create
-	req.UserInfo.Username = dev
-	req.UserInfo.Extra = map[string]authenticationv1.ExtraValue{identity.CredentialID: {"JTI=1"}}
-	req.Object.Raw = encoded(t, rel)
+	req := creationByDev(t, rel)
 
 	for delay, wantAllowed := range map[time.Duration]bool{time.Second: true, 6 * time.Second: false} {
 		synctest.Test(t, func(t *testing.T) {
