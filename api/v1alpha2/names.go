@@ -38,7 +38,7 @@ const (
 	// EnvironmentLabel, on the Pods of a color, is the Release with that color, such as shop-blue. Affinity
 	// rules, spread constraints and PodDisruptionBudgets exclude the other color by it.
 	EnvironmentLabel = "countersign.dev/environment"
-	// RoleLabel distinguishes the active Service from the preview Service. With spec.podRoleLabel, it also tells a Pod the role of
+	// RoleLabel distinguishes active, preview and revision Services. With spec.podRoleLabel, it also tells a Pod the role of
 	// its revision. No selector uses it.
 	RoleLabel = "countersign.dev/role"
 
@@ -189,6 +189,7 @@ const (
 const (
 	RoleActive    = "active"
 	RolePreview   = "preview"   // only on a Service
+	RoleRevision  = "revision"  // only on a Service
 	RoleCandidate = "candidate" // only on a Pod
 	RolePrevious  = "previous"  // only on a Pod
 )

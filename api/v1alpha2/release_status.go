@@ -315,7 +315,8 @@ type RevisionStatus struct {
 	Images []string `json:"images,omitempty"`
 	// revisionNumber is the number of the revision, which the digest covers.
 	RevisionNumber int64 `json:"revisionNumber"`
-	// version is the tag of the image of the first container, such as 1.4. Unset if it has no tag.
+	// version is the image tag of the first container, such as 1.4. If the revision has upgraded only another workload or
+	// container, it is that name and tag, such as "api 2.1". Unset if the image has no tag.
 	// +optional
 	Version string `json:"version,omitempty"`
 	// authors lists the users whose changes were promoted with the revision.
@@ -713,7 +714,7 @@ type CandidateStatus struct {
 	OverwrittenTemplateHash string `json:"overwrittenTemplateHash,omitempty" status:"internal"`
 	// revisionNumber grows with each change that needs approval.
 	RevisionNumber int64 `json:"revisionNumber"`
-	// version is the tag of the image of the first container, such as 1.5. Unset if it has no tag.
+	// version names the candidate like status.active.version. Unset if the image has no tag.
 	// +optional
 	Version string `json:"version,omitempty"`
 	// cause is the author's reason for the change. It comes from the annotation kubernetes.io/change-cause, and does not

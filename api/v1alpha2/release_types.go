@@ -86,7 +86,7 @@ type ReleaseSpec struct {
 
 	// workloads lists the Deployments and CronJobs of the application. The operator pauses or suspends them, so a change of
 	// their templates only creates a candidate. Their running Pods serve until the first promotion. All blue/green workloads
-	// start, switch and roll back together. The first blue/green workload, or else the first Deployment, names the version. It is
+	// start, switch and roll back together. The first blue/green workload, or else the first Deployment, is
 	// the default for replicas, checks and pre-promotion Jobs. Optional workloads count as listed last. Any other missing object
 	// blocks new candidates. If unset, set template.
 	// +optional
@@ -116,6 +116,13 @@ type ReleaseSpec struct {
 	// +kubebuilder:validation:MinItems=1
 	// +kubebuilder:validation:MaxItems=32
 	Services []ServiceRef `json:"services,omitempty"`
+
+	// revisionServices makes the blue/green Pods and check Jobs of a revision reach its blue/green workloads, under the usual
+	// names of the Services. The preview is then the whole new application. The operator creates a Service for each revision, and
+	// adds hostAliases to the Pods. It does not apply to headless Services, and is unsupported with a service mesh. List callers
+	// before their backends in workloads, because a revision terminates in that order. Changes need approval. Defaults to false.
+	// +optional
+	RevisionServices bool `json:"revisionServices,omitempty"`
 
 	// prePromotionJobs lists Jobs such as a migration. They run in this order, after the approval and
 	// before the switch. Rollbacks skip them. Defaults to none.

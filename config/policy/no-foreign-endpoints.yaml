@@ -9,6 +9,8 @@
 # A name that only a rollback target lists belongs to its team. It must merely stay possible to take that Service back. The
 # operator cannot delete endpoints, and cannot add its annotations to a Service that has no space left.
 #
+# The names of revision Services are reserved in each governed namespace, so no list has to precede such a Service.
+#
 # The API server loads the policy's parameters for each matching request. Selectors exclude the frequent
 # updates of Kubernetes' own controllers, and only-kubernetes-writes-endpoints protects the labels that they use.
 #
@@ -57,12 +59,15 @@ spec:
       (oldObject == null ? object : oldObject).metadata.?labels[?'kubernetes.io/service-name'].orValue('')
   - name: release
     expression: params.?services[?variables.service].orValue('')
+  - name: isOfRevision
+    expression: variables.service.matches('-countersign-[0-9a-f]{16}$')
   - name: isReserved
     expression: params.?promoted[?variables.service].hasValue()
   - name: isReturned
     expression: "!variables.isReserved && params.?returned[?variables.service].hasValue()"
   - name: because
     expression: >-
+      variables.isOfRevision ? 'Countersign reserves such names for revision Services' :
       variables.isReturned ? 'a rollback of Release ' + variables.release + ' can take it back until the next promotion' :
       'it belongs to Release ' + variables.release
   # only-releases-route-traffic judges each write that has the label before or after it.
@@ -76,10 +81,13 @@ spec:
       object.metadata.?finalizers.orValue([]).size() == 0
   validations:
   - expression: >-
-      variables.isService || variables.release == '' || variables.isDeleted || variables.controllers.exists(c, c == request.userInfo.username)
+      variables.isService || variables.release == '' && !variables.isOfRevision || variables.isDeleted ||
+      variables.controllers.exists(c, c == request.userInfo.username)
     messageExpression: >-
       'You cannot add endpoints to Service ' + variables.service + ', because ' + variables.because +
       ': create your own Service for them'
+  - expression: "!variables.isUnownedService || !variables.isOfRevision || oldObject != null"
+    messageExpression: "'You cannot create Service ' + variables.service + ', because ' + variables.because + ': use another name'"
   # The operator does not route a Service with owners.
   - expression: >-
       !variables.isUnownedService || !variables.isReserved || oldObject != null && dyn(object).spec == dyn(oldObject).spec ||

@@ -8,6 +8,9 @@
 # Pods and ports get the traffic. The webhook restores the rest when they apply a manifest, so this
 # policy sees such a write only if the webhook does not answer.
 #
+# Pods have the address of a revision Service in /etc/hosts, and any new Service can request a free address. So
+# people can neither delete such a Service, nor change its spec or its owners.
+#
 # Only Services of a Release can select its Pods by the labels countersign.dev/*. Another Service
 # could send traffic to an unapproved revision. The Service of a deleted Release keeps its selector.
 # No Pod of a Release has the color none, so any Service may select that.
@@ -78,6 +81,13 @@ spec:
       request.operation == 'UPDATE' && variables.owned && !variables.wasOwned
   - name: isPreview
     expression: "variables.oldLabels[?'countersign.dev/role'].orValue('') == 'preview'"
+  - name: isOfRevision
+    expression: "variables.oldLabels[?'countersign.dev/role'].orValue('') == 'revision'"
+  # Kubernetes deletes a revision Service after its owners, and removes each owner that has ended.
+  - name: cleansUpRevision
+    expression: >-
+      variables.isOfRevision && (request.userInfo.username == 'system:serviceaccount:kube-system:generic-garbage-collector' ||
+      variables.namespaceControllers.exists(c, c == request.userInfo.username))
   - name: selectorChanged
     expression: >-
       request.operation == 'UPDATE' && object.spec.?selector.orValue({}) != oldObject.spec.?selector.orValue({})
@@ -103,6 +113,12 @@ spec:
       'You cannot select the Pods of a Release with Service ' + request.name + ': remove countersign.dev/* from ' +
       'spec.selector, and add the Service to spec.services of the Release. If the Release was deleted, start the Pods ' +
       'of your own Deployment, and then use kubectl replace instead of kubectl apply'
+  - expression: >-
+      !variables.isOfRevision || variables.isOperator || variables.cleansUpRevision ||
+      request.operation == 'UPDATE' && object.spec == oldObject.spec && object.metadata.?ownerReferences == oldObject.metadata.?ownerReferences
+    messageExpression: >-
+      'You cannot ' + request.operation.lowerAscii() + ' Service ' + variables.name + ', because the Pods of Release ' +
+      variables.release + ' call each other through it: change the Service in spec.services instead. This one ends with its Pods'
   - expression: request.operation != 'CREATE' || !variables.owned || variables.isOperator
     messageExpression: >-
       'You cannot create a Service with the label countersign.dev/release: remove the label and the selector, and add ' +
@@ -144,14 +160,14 @@ spec:
       'countersign.dev/epoch of Service ' + variables.name + ', because they route its traffic: remove the Service from ' +
       'spec.services of Release ' + variables.release + ' first'
   - expression: >-
-      request.operation != 'UPDATE' || variables.isOperator || !has(object.metadata.ownerReferences) ||
+      request.operation != 'UPDATE' || variables.isOperator || variables.cleansUpRevision || !has(object.metadata.ownerReferences) ||
       object.metadata.?ownerReferences == oldObject.metadata.?ownerReferences
     messageExpression: >-
       'You cannot change the owners of Service ' + variables.name + ', because Release ' + variables.release + ' uses ' +
       'it: keep metadata.ownerReferences'
   # The keys of the manifest need no epoch. A Service can be orphaned with them alone.
   - expression: >-
-      !variables.wasOwned || !variables.selectorChanged || variables.isPreview ||
+      !variables.wasOwned || !variables.selectorChanged || variables.isPreview || variables.isOfRevision ||
       variables.epochGrows ||
       (variables.unrouted && variables.oldEpoch == '0' && variables.newEpoch == '0') ||
       (variables.route[0] == variables.route[1] && variables.route[0][0] != '') ||
@@ -186,7 +202,7 @@ spec:
       ' owns it: remove it from spec.services of the Release first'
   # Helm and Argo CD delete the Services before the Release. Deleting the Release would allow the same.
   - expression: >-
-      request.operation != 'DELETE' || variables.isOperator || variables.isPreview ||
+      request.operation != 'DELETE' || variables.isOperator || variables.isPreview || variables.isOfRevision ||
       variables.oldLabels[?'countersign.dev/deletable'].orValue('') == 'true' ||
       variables.namespaceControllers.exists(c, c == request.userInfo.username) ||
       authorizer.group('countersign.dev').resource('releases').namespace(request.namespace).name(variables.release).check('delete').allowed()

@@ -107,6 +107,7 @@ spec:
       oldObject == null
       || object.spec.?template != oldObject.spec.?template
       || object.spec.?services != oldObject.spec.?services
+      || object.spec.?revisionServices != oldObject.spec.?revisionServices
       || object.spec.?config != oldObject.spec.?config
       || object.spec.?checks != oldObject.spec.?checks
       || object.spec.?minReadySeconds != oldObject.spec.?minReadySeconds

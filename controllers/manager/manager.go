@@ -160,16 +160,17 @@ func (p *process) setUpOperator(ctx context.Context) error {
 	}
 
 	if err := (&release.Reconciler{
-		Verifier: ring.Verifier,
-		SelfTest: tester,
-		Audit:    chain,
-		Hasher:   configcopy.NewHasher(configKey),
-		People:   p.people,
-		Cluster:  p.cluster,
-		Now:      time.Now,
-		WebURL:   p.options.webURL,
-		Reporter: reporter,
-		Scope:    p.scope,
+		Verifier:      ring.Verifier,
+		SelfTest:      tester,
+		Audit:         chain,
+		Hasher:        configcopy.NewHasher(configKey),
+		People:        p.people,
+		Cluster:       p.cluster,
+		ClusterDomain: readClusterDomain(),
+		Now:           time.Now,
+		WebURL:        p.options.webURL,
+		Reporter:      reporter,
+		Scope:         p.scope,
 	}).SetupWithManager(ctx, p.mgr, release.Options{
 		ReconcileAll: reconcileAllEvents,
 		Namespace:    p.options.namespace,

@@ -95,7 +95,9 @@ type Reconciler struct {
 	People identity.Rule
 	// Cluster is the ID of the cluster.
 	Cluster string
-	Now     func() time.Time
+	// ClusterDomain is the DNS domain of the cluster. Defaults to cluster.local.
+	ClusterDomain string
+	Now           func() time.Time
 	// Authorizer asks RBAC who may approve. If it is nil, approvals that depend on RBAC do not count.
 	Authorizer Authorizer
 	// WebURL is the URL of the web UI. Optional.
@@ -206,6 +208,7 @@ func (r *Reconciler) readWorld(ctx context.Context, rel *v1alpha2.Release) (worl
 	w.ReadDuration = r.Now().Sub(w.Now)
 	w.SelfTest = selfTest
 	w.URL = rel.PageURL(r.WebURL)
+	w.ClusterDomain = r.ClusterDomain
 	w.OperatorVersion = v1alpha2.Version
 	r.memory.addToWorld(&w, watched)
 	r.readAudit(&w)

@@ -235,7 +235,11 @@ func (r *Reconciler) byService(ctx context.Context, o client.Object) []reconcile
 
 // byEndpoints finds the Releases that use the Service of an EndpointSlice.
 func (r *Reconciler) byEndpoints(ctx context.Context, o client.Object) []reconcile.Request {
-	return r.releasesNaming(ctx, types.NamespacedName{Namespace: o.GetNamespace(), Name: o.GetLabels()[discoveryv1.LabelServiceName]})
+	key := types.NamespacedName{Namespace: o.GetNamespace(), Name: o.GetLabels()[discoveryv1.LabelServiceName]}
+	if svc := (&corev1.Service{}); v1alpha2.IsRevisionServiceName(key.Name) && r.cache.Get(ctx, key, svc) == nil {
+		return byLabel(ctx, svc)
+	}
+	return r.releasesNaming(ctx, key)
 }
 
 // releasesNaming finds the Releases that use a Service as their active or preview Service.

@@ -22,10 +22,12 @@
 package revision
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
 	"fmt"
 	"slices"
+	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 
@@ -52,6 +54,8 @@ type Revision struct {
 	Workloads []v1alpha2.Workload `json:"workloads"`
 	// Services maps each listed Service to its workload.
 	Services []Service `json:"services"`
+	// AliasedServices names the Services that its blue/green Pods reach within this revision, because of spec.revisionServices.
+	AliasedServices []string `json:"aliasedServices,omitempty"`
 	// RemovedServices names the Services that the promotion stops protecting, sorted. They include Services that a rollback has left.
 	RemovedServices []string `json:"removedServices,omitempty"`
 	// NodePortChanges are carried out after the promotion, in the order of the Services.
@@ -117,6 +121,8 @@ type Objects struct {
 	Sources  []v1alpha2.Source
 	Services []Service
 	Config   []v1alpha2.ConfigSnapshot
+	// Headless names the Services without a cluster IP.
+	Headless []string
 }
 
 // New returns the revision of a spec. specHash is the digest.SpecHash of the spec as written.
@@ -139,8 +145,12 @@ func New(owner Owner, spec resolved.Spec, specHash string, objects Objects) Revi
 			r.Hooks[use.JobRef.Name] = hook
 		}
 	}
-	for i := range r.Services {
-		r.Services[i].Ports = digest.ApprovedPorts(r.Services[i].Ports)
+	for i, service := range r.Services {
+		r.Services[i].Ports = digest.ApprovedPorts(service.Ports)
+		hasClusterIP := len(service.Ports) > 0 && !slices.Contains(objects.Headless, service.Name)
+		if r.Spec.RevisionServices && hasClusterIP && r.Workload(service.Workload).Backend().Strategy == v1alpha2.BlueGreen {
+			r.AliasedServices = append(r.AliasedServices, service.Name)
+		}
 	}
 	return r
 }
@@ -201,6 +211,54 @@ func (r *Revision) Version() string {
 		return ""
 	}
 	return imageref.Parse(r.Workloads[0].Pod().Spec.Containers[0].Image).Tag
+}
+
+// Upgrade is a container whose image tag differs between two revisions.
+type Upgrade struct {
+	// Name is that of the workload, or of the container unless it is the workload's first. It is empty for the container that Version reads.
+	Name     string
+	From, To string
+}
+
+// Version names the later revision after the upgrade, such as "1.5" or "api 2.1".
+func (u Upgrade) Version() string { return strings.TrimSpace(u.Name + " " + u.To) }
+
+// UpgradeFrom returns the first upgrade since an earlier revision, or nil. The first containers of all workloads come before the others.
+func (r *Revision) UpgradeFrom(before *Revision) *Upgrade {
+	if before == nil {
+		return nil
+	}
+	if r.Version() != before.Version() {
+		return &Upgrade{From: before.Version(), To: r.Version()}
+	}
+
+	var ofSidecar *Upgrade
+	for _, workload := range r.Workloads {
+		earlier := cmp.Or(before.Workload(workload.Name), &v1alpha2.Workload{}).Pod().Spec
+		pod := workload.Pod().Spec
+		for i, container := range slices.Concat(pod.Containers, pod.InitContainers) {
+			upgrade := Upgrade{Name: container.Name, From: tagOf(earlier, container.Name), To: tagOf(pod, container.Name)}
+			switch {
+			case upgrade.From == "" || upgrade.To == "" || upgrade.From == upgrade.To:
+			case i == 0:
+				upgrade.Name = workload.Name
+				return &upgrade
+			default:
+				ofSidecar = cmp.Or(ofSidecar, &upgrade)
+			}
+		}
+	}
+	return ofSidecar
+}
+
+// tagOf returns the image tag of a container. It is empty if there is no such container or tag.
+func tagOf(pod corev1.PodSpec, container string) string {
+	for _, c := range slices.Concat(pod.Containers, pod.InitContainers) {
+		if c.Name == container {
+			return imageref.Parse(c.Image).Tag
+		}
+	}
+	return ""
 }
 
 // PrePromotionJobs returns the pre-promotion Jobs that run, with the content of their hooks.

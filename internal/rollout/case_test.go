@@ -49,6 +49,8 @@ type tester interface {
 type model struct {
 	changeCause string
 	t           tester
+	// revisionServices are in the order of their creation.
+	revisionServices []world.StoredRevisionService
 	// tickets is the server behind a precondition.
 	tickets ticketServer
 	// shown is what each source shows.
@@ -400,7 +402,8 @@ func (w *model) observe() world.World {
 			Cluster:        "c1",
 			CheckResults:   slices.Clone(w.results),
 		},
-		Newest: world.Newest{Spec: spec, SpecHash: hashSpec(rel.Spec), SpecProblems: slices.Clone(w.problems)},
+		Routing: world.Routing{RevisionServices: slices.Clone(w.revisionServices)},
+		Newest:  world.Newest{Spec: spec, SpecHash: hashSpec(rel.Spec), SpecProblems: slices.Clone(w.problems)},
 		Permission: world.Permission{
 			Policies:           slices.Clone(w.policies),
 			Authors:            w.authors,

@@ -61,6 +61,7 @@ func findFaults(in *world.World) effect.Output {
 	}
 	i.warnOfHooksAhead()
 	i.warnOfFindings()
+	i.warnOfMesh()
 	i.findNamespaceFaults()
 	i.findConfigFaults()
 	i.inspectServices()
@@ -91,6 +92,18 @@ func (i *inspection) warnOfFindings() {
 		hasEnded := finding.OnlyForCandidate && i.specIsActive()
 		if !hasEnded && !finding.OnlyAtWrite {
 			i.out.Warn("%s", finding.Problem).Advise("%s", finding.Advice)
+		}
+	}
+}
+
+// warnOfMesh reports Pods that call revision Services through a service mesh, which has its rules only for the usual Services.
+func (i *inspection) warnOfMesh() {
+	for _, deployment := range i.in.InColors(v1alpha2.Blue, v1alpha2.Green) {
+		pod := world.Find(deployment.Pods, func(pod *world.Pod) bool { return pod.Mesh != "" })
+		if pod != nil && deployment.Template.Annotations[v1alpha2.HostAliasesAnnotation] != "" {
+			i.out.Warn("spec.revisionServices is unsupported with %s: its policies for the usual Services do not apply to these calls",
+				pod.Mesh).Advise("Remove that field")
+			return
 		}
 	}
 }

@@ -17,6 +17,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha2"
 	"github.com/countersign/countersign/internal/revision/digest"
+	"github.com/countersign/countersign/internal/revision/hostaliases"
 	"github.com/countersign/countersign/internal/revision/imageref"
 	"github.com/countersign/countersign/internal/rollout"
 	"github.com/countersign/countersign/internal/rollout/effect"
@@ -197,6 +198,8 @@ func (w *model) carry(a effect.Action) bool {
 		for _, m := range w.colors {
 			m.leftovers = slices.DeleteFunc(m.leftovers, isTerminated)
 		}
+	case effect.ApplyRevisionService:
+		w.applyRevisionService(a)
 	case effect.SetPodRole:
 		w.roles[a.Name] = a.Role
 	case effect.UnroutePod:
@@ -345,6 +348,7 @@ func (w *model) delete(a effect.Delete) bool {
 		w.adopted.exists, w.adopted.replicas, w.adopted.missing = false, 0, 0
 	case effect.Service:
 		delete(w.services, a.Name)
+		w.revisionServices = slices.DeleteFunc(w.revisionServices, func(svc world.StoredRevisionService) bool { return svc.Name == a.Name })
 	case effect.Deployment:
 		if slot := slotOf(a.Ref); slot.Workload == "shop" {
 			w.colors[slot.Color] = &color{}
@@ -404,6 +408,10 @@ func (w *model) applyDeployment(a effect.ApplyDeployment) bool {
 		m.template = *a.Template.DeepCopy()
 		m.template.Spec.RestartPolicy = corev1.RestartPolicyAlways
 		m.template.Labels = labels.Merge(m.template.Labels, map[string]string{v1alpha2.RoutableLabel: "true"})
+		if len(a.HostAliases) > 0 {
+			m.template.Labels[v1alpha2.ColorLabel] = string(a.Slot.Color)
+			hostaliases.Set(&m.template, a.HostAliases)
+		}
 		m.older = 0
 		m.writeTime = w.now.UnixMicro()
 		w.admitted(a.Slot, a.RevisionNumber, a.Digest)

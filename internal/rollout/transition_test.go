@@ -77,6 +77,9 @@ func transitions() map[string]transition {
 			s.Release.Status.Candidate = &v1alpha2.CandidateStatus{Color: idle, RevisionHash: "aborted", Halted: &v1alpha2.HaltedStatus{Time: metav1.NewTime(w.now)}}
 			return rollout.Decide(s).WakeAt.Equal(w.now.Add(time.Minute))
 		}},
+		"revisionServices": {func(s *v1alpha2.ReleaseSpec) { s.RevisionServices = true }, true, func(w *model) bool {
+			return len(w.serves().template.Spec.HostAliases) == 1
+		}},
 		"podRoleLabel": {func(s *v1alpha2.ReleaseSpec) { s.PodRoleLabel = true }, true, func(w *model) bool {
 			return deploymentIn(w.observe(), w.rel.Status.Active.Color).Pods[0].Role == v1alpha2.RoleActive
 		}},

@@ -131,13 +131,31 @@ func DescribeMissingObject(object v1alpha2.RequiredObject) string {
 
 // OfContent is like Of, for a revision about which nothing else is known. It answers only what changes.
 func OfContent(before, after *revision.Revision, changes []Change) Summary {
+	answers := []Answer{{"Changes", countChanges(changes)}}
+	if unchanged := describeUnchangedWorkloads(cmp.Or(before, after.AdoptedAndRunning()), after); unchanged != "" {
+		answers = append(answers, Answer{"Also replaced", unchanged})
+	}
 	return Summary{
 		Title:    titleOf(cmp.Or(before, after.Adopted), after),
 		Warnings: findWarnings(before, after),
-		Answers:  []Answer{{"Changes", countChanges(changes)}},
+		Answers:  answers,
 		Changes:  changes,
 		LeftOut:  describeLeftOut(changes),
 	}
+}
+
+// describeUnchangedWorkloads names the blue/green workloads whose Pods only a promotion of this kind replaces, unlike plain Kubernetes.
+func describeUnchangedWorkloads(before, after *revision.Revision) string {
+	var unchanged []string
+	for _, workload := range after.Workloads {
+		if workload.Strategy == v1alpha2.BlueGreen && !changesPods(before, after, &workload) {
+			unchanged = append(unchanged, workload.Name)
+		}
+	}
+	if len(unchanged) == 0 {
+		return ""
+	}
+	return "The Pods of " + wording.Few(unchanged, 4*maxNames) + ", although they do not change. Their memory and emptyDir volumes are lost"
 }
 
 func describeLeftOut(changes []Change) string {
@@ -150,11 +168,14 @@ func describeLeftOut(changes []Change) string {
 
 func titleOf(before, after *revision.Revision) string {
 	version := NameVersion(after.Version(), after.Number)
-	switch {
+	switch upgrade := after.UpgradeFrom(before); {
 	case before == nil:
 		return after.Name + " " + version
-	case before.Version() == after.Version():
+	case upgrade == nil:
 		return fmt.Sprintf("%s %s, with changes", after.Name, version)
+	case upgrade.Name != "":
+		return fmt.Sprintf("%s: %s %s → %s",
+			after.Name, upgrade.Name, NameVersion(upgrade.From, before.Number), NameVersion(upgrade.To, after.Number))
 	}
 	return fmt.Sprintf("%s %s → %s", after.Name, NameVersion(before.Version(), before.Number), version)
 }
@@ -358,6 +379,13 @@ func describeCompatibility(before, after *revision.Revision) string {
 	}
 	if len(changed) < 2 {
 		return ""
+	}
+	crossesRevisions := func(service revision.Service) bool {
+		return slices.Contains(changed, service.Workload) && !slices.Contains(after.AliasedServices, service.Name)
+	}
+	if !slices.ContainsFunc(after.Services, crossesRevisions) {
+		return "It changes " + nameFew("workload", changed) + ". Blue/green Pods resolve the usual Service names to their own revision. " +
+			"Other callers, and those that bypass /etc/hosts, reach the active revision"
 	}
 	return "It changes " + nameFew("workload", changed) + ". " +
 		"Candidates reach the active revision through the usual Service names, and open connections take time to move. " +

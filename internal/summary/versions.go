@@ -25,6 +25,9 @@ var (
 // NameVersion returns a revision's display name: the tag of its image, or else its number. The name has to work in a sentence, so
 // the tags 1 and latest become "version 1" and "latest (revision 7)".
 func NameVersion(version string, number int64) string {
+	if workload, tag, namesWorkload := strings.Cut(version, " "); namesWorkload {
+		return wording.Shorten(workload, maxVersionLength) + " " + InColumn(NameVersion(tag, number))
+	}
 	switch {
 	case version == "":
 		return fmt.Sprintf("revision %d", number)

@@ -154,6 +154,8 @@ func endpointsRules() []rule {
 			{what: "an EndpointSlice for a preview Service", who: "dev", create: sliceText("made", "shop-preview")},
 			{what: "an EndpointSlice for a preview Service with its own name", who: "dev", create: sliceText("made", "admin-next")},
 			{what: "an EndpointSlice for a Service that only the active revision has", who: "dev", create: sliceText("made", "dropped")},
+			{row: "sec/1011", what: "an EndpointSlice for a revision Service", who: "dev", create: sliceText("made", revisionServiceName)},
+			{row: "sec/1011", what: "Endpoints of a revision Service", who: "dev", create: endpointsText(revisionServiceName), not: []string{"create with generateName"}},
 			{what: "an EndpointSlice mirrored from Endpoints", who: "endpointslicemirroring-controller", create: sliceText("made", "shop")},
 			{row: "sec/69", what: "other addresses in an EndpointSlice that is older than the Release", who: "dev", on: "endpointslices/early",
 				change: elsewhere},
@@ -192,6 +194,11 @@ func endpointsRules() []rule {
 			{what: "routed by the operator", who: "operator", on: "services/again",
 				change: all(label("countersign.dev/release", "shop"), annotate("countersign.dev/epoch", "2"), routeTo("blue"))},
 		},
+	}, {
+		policy: foreignPolicy, row: "sec/1011",
+		says:     "You cannot create Service ",
+		refused:  []attempt{{what: "the name of a revision Service", who: "dev", create: ownService(revisionServiceName, ""), not: []string{"create with generateName"}}},
+		admitted: []attempt{{what: "a similar name", who: "dev", create: ownService("api-countersign-0123", "")}},
 	}, {
 		policy: foreignPolicy, row: "sec/1002",
 		says: " cannot be larger than 64 KiB",

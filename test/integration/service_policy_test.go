@@ -6,6 +6,7 @@ package integration
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
@@ -62,6 +63,9 @@ var owners = []any{map[string]any{"apiVersion": "v1", "kind": "ConfigMap", "name
 func serviceStage(t *testing.T) *stage {
 	s := newStage(t)
 	s.actors["namespace-controller"] = s.account(t, "system:serviceaccount:kube-system:namespace-controller")
+	s.actors["garbage-collector"] = s.account(t, "system:serviceaccount:kube-system:generic-garbage-collector")
+	ofRevision := serviceText(revisionServiceName, v1alpha2.RoleRevision, "", "blue")
+	s.put(t, "operator", object(t, transform(ofRevision, set("metadata.ownerReferences", owners))))
 	s.actors["editor"] = s.impersonating(t, "admin", withToken(email("editor"))) // may not delete Releases
 	s.install(t, object(t, "apiVersion: rbac.authorization.k8s.io/v1\nkind: ClusterRole\nmetadata: {name: service-editor}\n"+
 		"rules: [{apiGroups: [''], resources: [services], verbs: ['*']}]"))
@@ -106,7 +110,7 @@ func TestServicePolicy(t *testing.T) {
 }
 
 func serviceRules() []rule {
-	rules := append(requesterRules(), epochRules()...)
+	rules := slices.Concat(requesterRules(), epochRules(), []rule{revisionServiceRule()})
 	for i := range rules {
 		rules[i].policy = cmp.Or(rules[i].policy, servicePolicy)
 	}

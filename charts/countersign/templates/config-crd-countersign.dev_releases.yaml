@@ -1569,6 +1569,13 @@ spec:
                 maximum: 10000
                 minimum: 0
                 type: integer
+              revisionServices:
+                description: |-
+                  revisionServices makes the blue/green Pods and check Jobs of a revision reach its blue/green workloads, under the usual
+                  names of the Services. The preview is then the whole new application. The operator creates a Service for each revision, and
+                  adds hostAliases to the Pods. It does not apply to headless Services, and is unsupported with a service mesh. List callers
+                  before their backends in workloads, because a revision terminates in that order. Changes need approval. Defaults to false.
+                type: boolean
               scaleDownDelaySeconds:
                 default: 3600
                 description: |-
@@ -1644,7 +1651,7 @@ spec:
                 description: |-
                   workloads lists the Deployments and CronJobs of the application. The operator pauses or suspends them, so a change of
                   their templates only creates a candidate. Their running Pods serve until the first promotion. All blue/green workloads
-                  start, switch and roll back together. The first blue/green workload, or else the first Deployment, names the version. It is
+                  start, switch and roll back together. The first blue/green workload, or else the first Deployment, is
                   the default for replicas, checks and pre-promotion Jobs. Optional workloads count as listed last. Any other missing object
                   blocks new candidates. If unset, set template.
                 items:
@@ -1833,8 +1840,9 @@ spec:
                     format: date-time
                     type: string
                   version:
-                    description: version is the tag of the image of the first container,
-                      such as 1.4. Unset if it has no tag.
+                    description: |-
+                      version is the image tag of the first container, such as 1.4. If the revision has upgraded only another workload or
+                      container, it is that name and tag, such as "api 2.1". Unset if the image has no tag.
                     type: string
                 type: object
               activeVersion:
@@ -1988,8 +1996,8 @@ spec:
                       each cause. The candidate then needs one more approval. Unset if all authors are known.
                     x-kubernetes-preserve-unknown-fields: true
                   version:
-                    description: version is the tag of the image of the first container,
-                      such as 1.5. Unset if it has no tag.
+                    description: version names the candidate like status.active.version.
+                      Unset if the image has no tag.
                     type: string
                 type: object
               candidateVersion:
@@ -2457,8 +2465,9 @@ spec:
                       take traffic now. Unset if it is healthy, and after the observation.
                     type: string
                   version:
-                    description: version is the tag of the image of the first container,
-                      such as 1.4. Unset if it has no tag.
+                    description: |-
+                      version is the image tag of the first container, such as 1.4. If the revision has upgraded only another workload or
+                      container, it is that name and tag, such as "api 2.1". Unset if the image has no tag.
                     type: string
                 type: object
               replicas:
@@ -2645,8 +2654,9 @@ spec:
                     format: date-time
                     type: string
                   version:
-                    description: version is the tag of the image of the first container,
-                      such as 1.4. Unset if it has no tag.
+                    description: |-
+                      version is the image tag of the first container, such as 1.4. If the revision has upgraded only another workload or
+                      container, it is that name and tag, such as "api 2.1". Unset if the image has no tag.
                     type: string
                 type: object
               selector:

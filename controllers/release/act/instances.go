@@ -9,6 +9,8 @@ import (
 	"maps"
 	"slices"
 
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/equality"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
@@ -17,6 +19,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha2"
 	"github.com/countersign/countersign/controllers/release/caches"
+	"github.com/countersign/countersign/internal/revision/hostaliases"
 	"github.com/countersign/countersign/internal/revision/imageref"
 	"github.com/countersign/countersign/internal/revision/resolved"
 	"github.com/countersign/countersign/internal/rollout/effect"
@@ -41,15 +44,21 @@ type instanceWrite struct {
 }
 
 // writeInstance makes a write, and returns what admission has made of it. Other admission controllers may change a Pod template, with
-// two exceptions that dry runs reveal. They must not remove an image digest from approved content. Nor may they act on inherited
-// labels or annotations, which any tenant can set without an approval.
+// three exceptions that dry runs reveal. They must not remove an image digest from approved content, or change the operator's
+// hostAliases. Nor may they act on inherited labels or annotations, which any tenant can set without an approval.
 func (a *Actor) writeInstance(ctx context.Context, w *instanceWrite) (world.TemplateWrite, error) {
 	inherited := w.metadata
-	if !w.isCandidate || !w.inheritsNothing {
-		var err error
-		if inherited, _, err = a.rehearse(ctx, w); err != nil {
+	aliases := addedAliases(w.wanted)
+	if !w.isCandidate || !w.inheritsNothing || len(aliases) > 0 {
+		safe, result, err := a.rehearse(ctx, w)
+		if err != nil {
 			return world.TemplateWrite{}, err
 		}
+		if !equality.Semantic.DeepEqual(addedAliases(result), aliases) {
+			return world.TemplateWrite{}, apierrors.NewBadRequest("another admission controller changes the hostAliases of Deployment " +
+				w.wanted.GetName() + ". Ask the platform team to allow them, or remove spec.revisionServices")
+		}
+		inherited = safe
 	}
 	stored, err := a.send(ctx, w, inherited, false)
 	if err != nil {
@@ -60,6 +69,10 @@ func (a *Actor) writeInstance(ctx context.Context, w *instanceWrite) (world.Temp
 		Stored:     world.StoredHash(w.slot, stored),
 		LostDigest: w.lostDigest(stored),
 	}, nil
+}
+
+func addedAliases(object client.Object) []corev1.HostAlias {
+	return hostaliases.Added(resolved.ContentOf(object).Template)
 }
 
 func (w *instanceWrite) lostDigest(stored client.Object) (container string) {

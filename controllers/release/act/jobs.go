@@ -21,6 +21,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha2"
 	"github.com/countersign/countersign/internal/revision/configcopy"
+	"github.com/countersign/countersign/internal/revision/hostaliases"
 	"github.com/countersign/countersign/internal/revision/imageref"
 	"github.com/countersign/countersign/internal/rollout/effect"
 	"github.com/countersign/countersign/internal/rollout/jobrun"
@@ -179,6 +180,7 @@ func jobOf(rel *v1alpha2.Release, c effect.CreateJob) (*batchv1.Job, error) {
 		}
 	}
 	listApprovedKeys(&template)
+	hostaliases.Set(&template, c.HostAliases)
 	return &batchv1.Job{
 		ObjectMeta: metav1.ObjectMeta{
 			Namespace: rel.Namespace, Name: c.Name, Labels: labels.Merge(propagation.Filter(template.Labels), ours),

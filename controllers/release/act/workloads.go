@@ -19,6 +19,7 @@ import (
 	"github.com/countersign/countersign/api/v1alpha2"
 	"github.com/countersign/countersign/controllers/release/caches"
 	"github.com/countersign/countersign/internal/revision/digest"
+	"github.com/countersign/countersign/internal/revision/hostaliases"
 	"github.com/countersign/countersign/internal/revision/placement"
 	"github.com/countersign/countersign/internal/rollout/effect"
 	"github.com/countersign/countersign/internal/workload/servicespec"
@@ -75,6 +76,7 @@ func (a *Actor) applyDeployment(ctx context.Context, rel *v1alpha2.Release, m ef
 	metav1.SetMetaDataAnnotation(&want.Spec.Template.ObjectMeta, v1alpha2.OriginAnnotation, digest.Origin(string(rel.UID)))
 	annotateWithNumber(&want.Spec.Template, v1alpha2.WrittenAnnotation, a.Now().UnixMicro())
 	listApprovedKeys(&want.Spec.Template)
+	hostaliases.Set(&want.Spec.Template, m.HostAliases)
 	owners, err := a.ownersOfRelease(ctx, rel)
 	if err != nil {
 		return err
@@ -131,19 +133,29 @@ func (a *Actor) scaleDeployment(ctx context.Context, rel *v1alpha2.Release, s ef
 
 // restartDeployment changes an annotation of the template. The Deployment then replaces its Pods.
 func (a *Actor) restartDeployment(ctx context.Context, rel *v1alpha2.Release, r effect.Restart) error {
-	deployment, patch, err := a.readUnchanged(ctx, rel, r.Slot, r.Generation)
+	return a.replacePods(ctx, rel, r.Slot, r.Generation, func(template *corev1.PodTemplateSpec) {
+		annotateWithNumber(template, v1alpha2.RestartsAnnotation, r.Mark)
+	})
+}
+
+// replacePods makes a change to a template that no approval covers. The Pods of a color serve until their replacements are ready.
+func (a *Actor) replacePods(
+	ctx context.Context, rel *v1alpha2.Release, slot v1alpha2.Slot, generation int64, change func(*corev1.PodTemplateSpec),
+) error {
+	deployment, patch, err := a.readUnchanged(ctx, rel, slot, generation)
 	if err != nil {
 		return err
 	}
-	if !r.Slot.IsInPlace() {
+	if !slot.IsInPlace() {
 		deployment.Spec.Strategy = rollingUpdate("0%")
 	}
-	annotateWithNumber(&deployment.Spec.Template, v1alpha2.RestartsAnnotation, r.Mark)
-	written, err := a.writeInstance(ctx, &instanceWrite{slot: r.Slot, wanted: deployment, patch: patch.Set(deployment.Spec, "spec")})
+	change(&deployment.Spec.Template)
+
+	written, err := a.writeInstance(ctx, &instanceWrite{slot: slot, wanted: deployment, patch: patch.Set(deployment.Spec, "spec")})
 	if err != nil {
 		return err
 	}
-	a.Written[r.Slot] = written
+	a.Written[slot] = written
 	return nil
 }
 

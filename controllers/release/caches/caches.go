@@ -195,6 +195,7 @@ func trimService(s *corev1.Service) {
 		v1alpha2.PortsAnnotation,
 		v1alpha2.NodePortsAnnotation,
 		v1alpha2.ConfigAuthorsAnnotation,
+		corev1.AnnotationTopologyMode,
 	)
 	if HasDirectLoadBalancer(s) {
 		annotations = labels.Merge(annotations, labels.Set{awsTargetType: "ip"})

@@ -8,10 +8,12 @@ import (
 	"reflect"
 	"time"
 
-	"github.com/countersign/countersign/internal/server/memsize"
 	appsv1 "k8s.io/api/apps/v1"
 	"k8s.io/utils/lru"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/countersign/countersign/api/v1alpha2"
+	"github.com/countersign/countersign/internal/server/memsize"
 )
 
 // A Client remembers the latest objects that it has read from the API server. They take at most 12 MiB.
@@ -60,13 +62,13 @@ func (c Client) Get(ctx context.Context, key client.ObjectKey, o client.Object, 
 // createWait is how long Create waits for the cache.
 const createWait = 500 * time.Millisecond
 
-// Create implements client.Writer. The operator finds its ControllerRevisions with List, so Create waits
+// Create implements client.Writer. The operator finds its ControllerRevisions and revision Services with List, so Create waits
 // briefly until the cache has them. Otherwise, the next decision would often try to create them again.
 func (c Client) Create(ctx context.Context, o client.Object, options ...client.CreateOption) error {
 	if err := c.Client.Create(ctx, o, options...); err != nil {
 		return err
 	}
-	if _, is := o.(*appsv1.ControllerRevision); is {
+	if _, is := o.(*appsv1.ControllerRevision); is || o.GetLabels()[v1alpha2.RoleLabel] == v1alpha2.RoleRevision {
 		ctx, cancel := context.WithTimeout(ctx, createWait)
 		defer cancel()
 		_ = c.Client.Get(ctx, client.ObjectKeyFromObject(o), o.DeepCopyObject().(client.Object)) // only the wait matters

@@ -33,6 +33,7 @@ const (
 	probeKey    = "probe"
 	lostKey     = "lost"
 	uncopiedKey = "uncopied"
+	meshKey     = "mesh"
 )
 
 // maxImageBytes limits cached image names. No node can run an image with a longer name.
@@ -54,6 +55,7 @@ func TrimPod(p *corev1.Pod) {
 	logs := Logs(p)
 	ofInPlace := inPlaceAnnotations(p, p.Spec)
 	uncopied := UncopiedConfig(p)
+	mesh := Mesh(p)
 	conditions := p.Status.Conditions
 
 	// Drop the fields.
@@ -95,6 +97,34 @@ func TrimPod(p *corev1.Pod) {
 	if len(uncopied) > 0 {
 		p.Annotations[uncopiedKey] = encodeConfigRefs(uncopied)
 	}
+	if mesh != "" {
+		p.Annotations[meshKey] = mesh
+	}
+}
+
+// meshOfSidecar names a service mesh by the container that it injects.
+var meshOfSidecar = map[string]string{
+	"istio-proxy":      "Istio",
+	"linkerd-proxy":    "Linkerd",
+	"consul-dataplane": "Consul",
+	"kuma-sidecar":     "Kuma",
+}
+
+// Mesh names the service mesh that handles the traffic of a Pod, or is empty. Istio's ambient mode has no sidecar, and annotates the Pod:
+// https://istio.io/latest/docs/reference/config/annotations/#AmbientRedirection
+func Mesh(p *corev1.Pod) string {
+	if isFromCache(p) {
+		return p.Annotations[meshKey]
+	}
+	if p.Annotations["ambient.istio.io/redirection"] == "enabled" {
+		return "Istio"
+	}
+	for _, container := range slices.Concat(p.Spec.InitContainers, p.Spec.Containers) {
+		if mesh := meshOfSidecar[container.Name]; mesh != "" {
+			return mesh
+		}
+	}
+	return ""
 }
 
 // maxUncopied allows for the 16 entries of spec.config.live, and for as many injected objects.

@@ -39,7 +39,8 @@ func (o *Observer) readInitialRevision(ctx context.Context, w *world.World) erro
 
 	// Start with the copies that an earlier decision has stored, and that still exist.
 	stored := cmp.Or(w.StoredRevision(w.Release.Status.AdoptedDigest), &revision.Stored{})
-	objects := revision.Objects{Sources: sources, Services: w.ServedPorts(spec.Written.Services, w.SpecServices())}
+	objects := revision.Objects{Sources: sources, Headless: w.HeadlessServices()}
+	objects.Services = w.ServedPorts(spec.Written.Services, w.SpecServices())
 	for _, c := range stored.Config {
 		metadata, err := o.getMetadata(ctx, w.Release.Namespace, v1alpha2.ConfigRef{Kind: c.Kind, Name: c.Copy})
 		if err != nil {

@@ -63,7 +63,7 @@ func (o *Observer) readUnlistedServices(ctx context.Context, w *world.World) err
 		return fmt.Errorf("list the Services of namespace %s: %w", rel.Namespace, err)
 	}
 
-	var previews []string
+	var previews, ofRevisions []string
 	for i := range list.Items {
 		svc := &list.Items[i]
 		owner := svc.Labels[v1alpha2.ReleaseLabel]
@@ -74,6 +74,8 @@ func (o *Observer) readUnlistedServices(ctx context.Context, w *world.World) err
 		switch {
 		case owner == rel.Name && role == v1alpha2.RolePreview:
 			previews = append(previews, svc.Name)
+		case owner == rel.Name && role == v1alpha2.RoleRevision:
+			ofRevisions = append(ofRevisions, svc.Name)
 		case w.Service(svc.Name) != nil: // already read
 		case owner == rel.Name && role == v1alpha2.RoleActive: // removed from the spec, so the operator orphans it
 			removed, err := o.readService(ctx, w, v1alpha2.ServiceRef{Name: svc.Name})
@@ -96,6 +98,11 @@ func (o *Observer) readUnlistedServices(ctx context.Context, w *world.World) err
 		}
 	}
 
+	for _, name := range slices.Sorted(slices.Values(ofRevisions)) {
+		if err := o.readRevisionService(ctx, w, name); err != nil {
+			return err
+		}
+	}
 	for _, name := range previews {
 		hasActiveService := slices.ContainsFunc(w.Services, func(svc world.Service) bool { return svc.Preview.Name == name })
 		if hasActiveService {
@@ -156,13 +163,15 @@ func fillService(svc *world.Service, object *corev1.Service, rel *v1alpha2.Relea
 	svc.Epoch = epochOf(object, rel.Status.Epoch)
 	svc.HasOwnerAndEpoch = svc.Owner != "" && object.Annotations[v1alpha2.EpochAnnotation] == strconv.FormatInt(svc.Epoch, 10)
 	svc.Unsupported = whyUnsupported(object)
-	if svc.Owner == rel.Name && object.Labels[v1alpha2.RoleLabel] == v1alpha2.RolePreview {
+	if role := object.Labels[v1alpha2.RoleLabel]; svc.Owner == rel.Name && (role == v1alpha2.RolePreview || role == v1alpha2.RoleRevision) {
 		svc.Owner = "" // Admission denies every change of the role, so the operator cannot route it.
-		svc.Unsupported = cmp.Or(svc.Unsupported, "is a preview Service. List a Service from your own manifests")
+		svc.Unsupported = cmp.Or(svc.Unsupported, "is a "+role+" Service. List a Service from your own manifests")
 	}
 	svc.HasDirectLoadBalancer = caches.HasDirectLoadBalancer(object)
 	svc.Headless = object.Spec.ClusterIP == corev1.ClusterIPNone
 	svc.Ports = object.Spec.Ports
+	svc.Settings = servicespec.TrafficSettingsOf(object)
+	svc.IPFamilies = object.Spec.IPFamilies
 	svc.Marks = pruning.MarksOf(object)
 
 	svc.Selector = object.Spec.Selector

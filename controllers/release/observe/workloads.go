@@ -161,6 +161,7 @@ func podOf(object *corev1.Pod) world.Pod {
 		Faults:       caches.Faults(object),
 		IsRoutable:   object.Labels[v1alpha2.RoutableLabel] != "",
 		Role:         object.Labels[v1alpha2.RoleLabel],
+		Mesh:         caches.Mesh(object),
 	}
 	pod.UncopiedConfig = caches.UncopiedConfig(object)
 	if pod.Terminating {

@@ -605,6 +605,22 @@ rules:
     outcome: only the operator can write the label, and it follows the setting of each Pod's own revision
     defense: policy pods-run-as-approved; internal/rollout/verification
     residual: unapproved code can ignore its role
+  - id: sec/1010
+    attacker: pipeline
+    attack: deletes or changes a revision Service, and gives its address to a Service with other Pods
+    outcome: only the operator changes its spec, and only the operator and Kubernetes delete it, after the last Pod of its revision
+    defense: policy only-releases-route-traffic; internal/rollout/verification
+    residual: restored Pods have the old addresses until the restore is confirmed
+  - id: sec/1011
+    attacker: developer
+    attack: takes the name of a revision Service, or adds endpoints to it
+    outcome: these names are reserved in each governed namespace, and older endpoints close the gate
+    defense: policy no-foreign-endpoints; internal/rollout/verification
+  - id: sec/1012
+    attacker: author
+    attack: hides a hostAlias from the approvers among those of the operator
+    outcome: the digest leaves out only the entries that the operator has listed
+    defense: internal/revision/hostaliases
   - id: sec/994
     attacker: author
     attack: scales one workload to zero during the observation, so that its required check never runs

@@ -165,8 +165,10 @@ func (s *Session) readLeavingApplication(ctx context.Context, name string) (*lea
 		}
 	}
 	for i := range services.Items {
-		if services.Items[i].Spec.Selector[v1alpha2.ReleaseLabel] == name {
-			app.services = append(app.services, &services.Items[i])
+		svc := &services.Items[i]
+		// Kubernetes deletes a revision Service after the operator's Deployments.
+		if svc.Spec.Selector[v1alpha2.ReleaseLabel] == name && svc.Labels[v1alpha2.RoleLabel] != v1alpha2.RoleRevision {
+			app.services = append(app.services, svc)
 		}
 	}
 

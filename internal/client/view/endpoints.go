@@ -17,7 +17,9 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha2"
 	"github.com/countersign/countersign/internal/revision"
+	"github.com/countersign/countersign/internal/revision/hostaliases"
 	"github.com/countersign/countersign/internal/revision/imageref"
+	"github.com/countersign/countersign/internal/rollout/world"
 	"github.com/countersign/countersign/internal/text/wording"
 	"github.com/countersign/countersign/internal/workload/endpoints"
 )
@@ -60,7 +62,46 @@ func (e *Endpoints) ProtectedNames() []string {
 	if approved := e.Revisions[active.Digest]; approved != nil {
 		names.Insert(v1alpha2.ServiceNames(approved.Spec.Services)...)
 	}
+	for _, service := range e.revisionServices() {
+		names.Insert(service.Name)
+	}
 	return sets.List(names)
+}
+
+// revisionServices returns the Services through which the active Pods call each other.
+func (e *Endpoints) revisionServices() []world.RevisionService {
+	active := e.Release.Status.Active
+	if active == nil || e.Revisions[active.Digest] == nil {
+		return nil
+	}
+	return world.RevisionServicesFor(&e.Revisions[active.Digest].Revision, active.Label(), active.Color)
+}
+
+// inspectAliases returns the first way in which a call between the active Pods can leave their revision, or nil.
+func (e *Endpoints) inspectAliases() *EndpointProblem {
+	var addresses []string
+	for _, needed := range e.revisionServices() {
+		svc, isRead := e.Services[needed.Name]
+		if !isRead {
+			return nil
+		}
+		if svc == nil || !maps.Equal(svc.Spec.Selector, needed.Selector(e.Release.Name)) {
+			problem := fmt.Sprintf("Service %s, by which the active Pods call %s, was modified or deleted", needed.Name, needed.Listed)
+			return &EndpointProblem{StateFail, problem, "release " + e.Release.Name}
+		}
+		addresses = append(addresses, svc.Spec.ClusterIPs...)
+	}
+
+	for _, pod := range e.Pods {
+		isActive := len(addresses) > 0 && pod.Labels[v1alpha2.RevisionLabel] == e.Release.Status.Active.Label()
+		for _, alias := range hostaliases.Added(corev1.PodTemplateSpec{ObjectMeta: pod.ObjectMeta, Spec: pod.Spec}) {
+			if isActive && !slices.Contains(addresses, alias.IP) {
+				problem := fmt.Sprintf("Pod %s calls %s, which is not the address of a Service of its revision", pod.Name, alias.IP)
+				return &EndpointProblem{StateFail, problem, "pod " + pod.Name}
+			}
+		}
+	}
+	return nil
 }
 
 // Problems returns what is wrong with the Services that have been read.
@@ -79,6 +120,9 @@ func (e *Endpoints) Problems() (problems []EndpointProblem) {
 				problems = append(problems, *problem)
 			}
 		}
+	}
+	if problem := e.inspectAliases(); problem != nil {
+		problems = append(problems, *problem)
 	}
 	for _, finding := range e.unapprovedPods() {
 		problem := EndpointProblem{StateFail, finding.String(), "pod " + finding.Pod.Name}

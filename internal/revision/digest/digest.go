@@ -11,10 +11,12 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/countersign/countersign/api/v1alpha2"
-	"github.com/countersign/countersign/internal/revision/placement"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/utils/lru"
+
+	"github.com/countersign/countersign/api/v1alpha2"
+	"github.com/countersign/countersign/internal/revision/hostaliases"
+	"github.com/countersign/countersign/internal/revision/placement"
 )
 
 // Each hash includes its kind, so that a hash of one kind never matches another. If existing
@@ -110,7 +112,7 @@ var routingLabels = []string{
 // removes the labels and annotations of the operator. An annotation that should be a number or a hash stays if it has
 // any other value, because an author could use that value to pass unapproved data to a Pod.
 func ApprovedTemplate(template corev1.PodTemplateSpec) corev1.PodTemplateSpec {
-	template = placement.WithoutSeparation(template)
+	template = placement.WithoutSeparation(hostaliases.Without(template))
 	template.Labels = maps.Clone(template.Labels)
 	for _, label := range routingLabels {
 		delete(template.Labels, label)

@@ -15,6 +15,8 @@
 //   - The annotations that the operator adds to a template: countersign.dev/approved-keys,
 //     countersign.dev/origin if it is a hash, and countersign.dev/restarts and countersign.dev/written if
 //     they are numbers. Any other value could pass unapproved data to a Pod.
+//   - The hostAliases that the operator adds for spec.revisionServices, and the annotation that lists them. The operator
+//     compares them with those Services before it computes a digest, and again before a promotion.
 //   - The nodePort of a Service, which the API server assigns.
 //
 // A test changes each field, and checks that this list is complete.

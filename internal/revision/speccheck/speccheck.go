@@ -46,9 +46,22 @@ func Problems(spec resolved.Spec) []string {
 		problems = append(problems,
 			"spec.replicas has no effect, because the first workload is a CronJob or has its own replicas; remove it")
 	}
+	problems = append(problems, serviceNameProblems(spec.ListedServices)...)
 	problems = append(problems, configProblems(spec)...)
 	problems = append(problems, prePromotionJobProblems(spec)...)
 	return append(problems, checksProblems(spec)...)
+}
+
+func serviceNameProblems(services []v1alpha2.ServiceRef) (problems []string) {
+	for _, service := range services {
+		for _, name := range []string{service.Name, service.PreviewName} {
+			if v1alpha2.IsRevisionServiceName(name) {
+				problems = append(problems, fmt.Sprintf("spec.services has the name %s, which is reserved for revision Services; "+
+					"list a Service from your own manifests", name))
+			}
+		}
+	}
+	return problems
 }
 
 // maxContainers limits the memory that the operator needs for the state of each container.

@@ -66,7 +66,8 @@ func ClaimCopy(
 
 func deployCopy(s Deployments, out *effect.Output, claim colors.Claim, allowance Allowance) (Deployments, colors.Claim) {
 	environment := s.in.EnvironmentFor(s.workloadsOfCopy(), claim.Color)
-	obstacle := colors.Prepare(s.in, out, environment, s.firstRollbackTarget.Config)
+	content := colors.Content{Revision: &s.firstRollbackTarget.Revision, Label: s.Status.RevisionHash}
+	obstacle := colors.Prepare(s.in, out, environment, content.Config, content.RevisionServices(claim.Color))
 	if obstacle == colors.Foreign {
 		out.Block(v1alpha2.ReasonAdoptedUnusable,
 			"Deployment %s blocks the copy of the adopted Deployment %s, because it does not belong to this Release",
@@ -87,7 +88,7 @@ func deployCopy(s Deployments, out *effect.Output, claim colors.Claim, allowance
 	if !environment.Runs(s.Status.RevisionHash) || wasChanged {
 		s.Status.CopyTemplateHash = ""
 		claim.Outdated = environment
-		claim.Content = colors.Content{Revision: &s.firstRollbackTarget.Revision, Label: s.Status.RevisionHash}
+		claim.Content = content
 	}
 	return s, claim
 }

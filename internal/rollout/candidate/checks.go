@@ -62,7 +62,7 @@ func (c *Candidate) testAvailablePods() {
 	}
 
 	if failure := c.Checks.DescribeFailure(cand.Digest); failure != "" {
-		c.haltCandidate(v1alpha2.ReasonCheckFailed, text.Sentences(failure, c.howToRetry()))
+		c.haltCandidate(v1alpha2.ReasonCheckFailed, text.Sentences(failure, c.adviceOnFailedCheck(declared), c.howToRetry()))
 		return
 	}
 	if c.out.FirstWait(effect.Alarm) != nil {

@@ -66,7 +66,8 @@ func (c *Candidate) deployToIdleColor() {
 	}
 
 	// The templates follow the new snapshots in the same decision. If one of those fails, the operator stops there.
-	if obstacle := colors.Prepare(c.in, &c.out, environment, c.Status.Config); obstacle > colors.NewSnapshots {
+	services := c.revisionServices(c.Status.RevisionHash)
+	if obstacle := colors.Prepare(c.in, &c.out, environment, c.Status.Config, services); obstacle > colors.NewSnapshots {
 		return
 	}
 	if !IsDeployed(c.Status, environment) || c.containerWithLostDigest(environment) != "" {
@@ -74,6 +75,10 @@ func (c *Candidate) deployToIdleColor() {
 		return
 	}
 	c.Status.OverwrittenTemplateHash = ""
+	if !c.in.HasCurrentAliases(environment, services) {
+		c.out.UpdateHostAliases(environment, services)
+		return
+	}
 	if c.Status.Digest == "" && c.matchesSpec() { // The environment needed no write, so no event would cause another decision.
 		c.refreshDigest()
 	}
@@ -138,6 +143,11 @@ func (c *Candidate) writeTemplates(environment world.Environment) {
 	previous := c.promoted.Previous
 	c.replacesPrevious = previous != nil && previous.Color == c.Status.Color
 
+	if colors.AwaitsCallers(c.in, c.Status.Color, c.Status.RevisionHash) {
+		c.Status.ProgressTime = nil
+		c.claimColor(world.Uniform(0), "")
+		return
+	}
 	if len(c.unresolvedTagsOfColor()) > 0 {
 		tagsAreResolved := c.resolveTags(environment)
 		if !tagsAreResolved {

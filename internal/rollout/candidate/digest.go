@@ -68,6 +68,8 @@ func (c *Candidate) mayComputeDigest(environment world.Environment) bool {
 		return false
 	case c.Status.Digest == "" && c.tagThatNeedsDigest() != "":
 		return false
+	case c.Status.Digest == "" && !c.hasCurrentAliases(): // The digest leaves them out.
+		return false
 	case len(c.faults) > 0:
 		return false
 	}

@@ -152,7 +152,9 @@ func (c *Candidate) resolveTags(environment world.Environment) (areResolved bool
 	// The first Pod has a revision hash of its own, so its Deployment does not count as that of the candidate.
 	firstPodHash := c.Status.RevisionHash + v1alpha2.FirstPodSuffix
 	if !environment.Runs(firstPodHash) || !environment.WantsPods() {
-		c.claimColor(world.Uniform(1), firstPodHash)
+		if c.out.EnsureRevisionServices(c.revisionServices(firstPodHash)) { // An init container can wait for a backend.
+			c.claimColor(world.Uniform(1), firstPodHash)
+		}
 		return false
 	}
 	pinned, isComplete := c.pinEnvironment(func(d *world.Instance) map[string]string {

@@ -183,7 +183,12 @@ func (c *Candidate) AdviceOnDependencies() string {
 	if c.Status.ReadyTime != nil {
 		return ""
 	}
-	return text.Sentences(c.adviceOnHeldWork(), c.adviceOnChangedNeighbors())
+	unready := c.environment().Find(func(d *world.Instance) bool { return d.Exists && d.Ready < d.Replicas })
+	if unready == nil {
+		return c.adviceOnHeldWork()
+	}
+	caller := unready.Slot.Workload
+	return text.Sentences(c.adviceOnHeldWork(), cmp.Or(c.adviceOnEmptyServices(caller), c.adviceOnChangedNeighbors(caller)))
 }
 
 // adviceOnHeldWork names what cannot start before the approval.
@@ -208,24 +213,32 @@ func (c *Candidate) adviceOnHeldWork() string {
 }
 
 // adviceOnChangedNeighbors names the serving workloads that an unready workload of the candidate can reach only in their active version.
-func (c *Candidate) adviceOnChangedNeighbors() string {
-	unready := c.environment().Find(func(d *world.Instance) bool { return d.Exists && d.Ready < d.Replicas })
-	if unready == nil || c.promoted.Active == nil {
+func (c *Candidate) adviceOnChangedNeighbors(caller string) string {
+	if c.promoted.Active == nil {
 		return ""
 	}
+
 	held := c.newInPlace()
 	var changed []string
+	canBeAliased := false
 	for _, source := range c.in.Sources {
-		isNeighbor := source.Workload != unready.Slot.Workload && v1alpha2.ServesTraffic(c.in.SpecServices(), source.Workload)
+		isNeighbor := source.Workload != caller && v1alpha2.ServesTraffic(c.in.SpecServices(), source.Workload)
 		hasChanged := !slices.Contains(c.promoted.Active.Sources, source.Ref())
-		if isNeighbor && hasChanged && world.DeploymentNamed(source.Workload, held) == nil {
+		isBlueGreen := c.environment().Any(func(d *world.Instance) bool { return d.Slot.Workload == source.Workload })
+		isAliased := isBlueGreen && c.in.Spec.Written.RevisionServices
+		if isNeighbor && hasChanged && !isAliased && world.DeploymentNamed(source.Workload, held) == nil {
 			changed = append(changed, source.Workload)
+			canBeAliased = canBeAliased || isBlueGreen
 		}
 	}
 	if len(changed) == 0 {
 		return ""
 	}
-	return fmt.Sprintf(
-		"Until the promotion, Services reach only the active revision. If %s needs the new version of %s, release that first",
-		unready.Slot.Workload, wording.Few(changed, 3))
+
+	advice := fmt.Sprintf("Until the promotion, Services reach only the active revision. If %s needs the new version of %s, release that first",
+		caller, wording.Few(changed, 3))
+	if canBeAliased {
+		advice += ", or " + adviceOnRevisionServices
+	}
+	return advice
 }

@@ -44,7 +44,7 @@ func (c *Candidate) runJobChecks(declared []v1alpha2.Check, environment world.En
 				Images:   cand.Images,
 			},
 		}
-		c.out.RunCheck(plan, result)
+		c.out.RunCheck(plan.WithAliases(c.in, c.revisionServices(cand.RevisionHash)), result)
 		result.Message = text.Clip(result.Message, 512)
 		result.Time = c.in.Timestamp()
 		c.Checks.Set(*result)

@@ -12,6 +12,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha2"
 	"github.com/countersign/countersign/internal/approval/authors"
+	"github.com/countersign/countersign/internal/revision"
 	"github.com/countersign/countersign/internal/rollout/apply"
 	"github.com/countersign/countersign/internal/rollout/effect"
 	"github.com/countersign/countersign/internal/rollout/text"
@@ -112,13 +113,30 @@ func (c *Candidate) replaceCandidate() {
 	c.addAuthorsOfObjects(replacedConfig...)
 }
 
+// nameVersion names the spec after the image tag that it changes. Without one, it keeps the name of the active revision.
+func (c *Candidate) nameVersion() string {
+	content := c.in.NewestRevision()
+	var before *revision.Revision
+	name := content.Version()
+	if active := c.promoted.Active; active != nil && c.in.StoredRevision(active.Digest) != nil {
+		before = &c.in.StoredRevision(active.Digest).Revision
+		name = active.Version
+	} else if c.in.InitialRevision != nil {
+		before = &c.in.InitialRevision.Revision
+	}
+
+	if upgrade := content.UpgradeFrom(before); upgrade != nil {
+		return upgrade.Version()
+	}
+	return name
+}
+
 // newCandidate takes the next revision number, and returns a candidate for the spec as it is now.
 func (c *Candidate) newCandidate(color v1alpha2.Color) *v1alpha2.CandidateStatus {
 	c.revisionNumber++
-	content := c.in.NewestRevision()
 	next := &v1alpha2.CandidateStatus{
 		Color:              color,
-		Version:            content.Version(),
+		Version:            c.nameVersion(),
 		RevisionHash:       c.in.RevisionHash,
 		SpecHash:           c.in.SpecHash,
 		Sources:            c.in.SourceVersions(),

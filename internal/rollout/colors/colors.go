@@ -18,6 +18,8 @@
 // observation, it also yields to a candidate that is ready to write its templates. Until then, that candidate waits
 // (promoted.KeepsStandby).
 //
+// The workloads of a revision that calls its own Services end one after another. See callers.go.
+//
 // While active Pods lack capacity, promoted.TrackShortage also limits the Standby, and makes a candidate drain to that limit.
 package colors
 
@@ -76,6 +78,11 @@ type Content struct {
 	Digest          string
 }
 
+// RevisionServices returns the Services that these Pods call in a color.
+func (c Content) RevisionServices(color v1alpha2.Color) []world.RevisionService {
+	return world.RevisionServicesFor(c.Revision, c.Label, color)
+}
+
 // Sizes returns the Claim.Replicas that gives some Deployments a size.
 func Sizes(deployments world.Environment, size world.Size) map[v1alpha2.Slot]int32 {
 	replicas := map[v1alpha2.Slot]int32{}
@@ -109,7 +116,14 @@ func Write(in *world.World, out *effect.Output, services traffic.Services, claim
 	}
 	for _, claim := range Assign(claims) {
 		out.WakeBy(claim.Until)
-		deletions, changes := Sync(claim, observe(in, services, claim))
+		have := observe(in, services, claim)
+		if claim.Role > Standby {
+			isOfCandidate := func(other Claim) bool { return other.Role == Candidate }
+			called, until := calledBackends(in, claim.Color, slices.ContainsFunc(claims, isOfCandidate))
+			have.Called = called
+			out.WakeBy(until)
+		}
+		deletions, changes := Sync(claim, have)
 		writes.Usual = append(writes.Usual, deletions...)
 		switch claim.Role {
 		case RollbackTarget:
@@ -136,6 +150,7 @@ func observe(in *world.World, services traffic.Services, claim Claim) Observed {
 		HasTraffic:    services.CanReach(claim.Color),
 		MayGetTraffic: services.IsSwitching() || !services.CanceledSwitchIsHarmless(),
 	}
+	have.HostAliases, _ = in.HostAliases(claim.Content.RevisionServices(claim.Color)) // Prepare has waited for them.
 	for _, deployment := range claim.Outdated {
 		have.Metadata[deployment.Slot.Workload] = in.MetadataFor(deployment.Slot.Workload)
 	}

@@ -55,7 +55,7 @@ func TestSyncWritesEachDeploymentOnce(t *testing.T) {
 func TestPreparingTheSnapshots(t *testing.T) {
 	names := map[colors.Obstacle]string{colors.None: "none", colors.NewSnapshots: "new", colors.Busy: "busy", colors.LostSnapshot: "lost"}
 	ask := func(_ *Case, s *promotedtest.Stages) any {
-		return names[colors.Prepare(s.In, &s.Out, nil, SettingsOnly)]
+		return names[colors.Prepare(s.In, &s.Out, nil, SettingsOnly, nil)]
 	}
 	promotedtest.Tables.Answer(t, WithCopy, ask, []Row{
 		{"usable", AsIs, "none"},

@@ -7,6 +7,8 @@ import (
 	"cmp"
 	"slices"
 
+	corev1 "k8s.io/api/core/v1"
+
 	"github.com/countersign/countersign/api/v1alpha2"
 	"github.com/countersign/countersign/internal/rollout/effect"
 	"github.com/countersign/countersign/internal/rollout/world"
@@ -19,6 +21,10 @@ type Observed struct {
 	Deployments world.Environment
 	// Metadata is what each outdated workload inherits from its source.
 	Metadata map[string]propagation.Metadata
+	// HostAliases are those for the outdated workloads.
+	HostAliases []corev1.HostAlias
+	// Called are the Deployments that must keep Pods until their callers have ended.
+	Called world.Environment
 	// HasTraffic is true while a Service or a node can reach the color. MayGetTraffic is true while a switch can change that.
 	HasTraffic, MayGetTraffic bool
 }
@@ -42,8 +48,10 @@ func Sync(claim Claim, have Observed) (deletions, changes []effect.Action) {
 		case claim.Outdated.Has(deployment.Slot):
 			write := newTemplateWrite(claim.Content, deployment, replicas, have.Metadata[deployment.Slot.Workload])
 			write.EndOld = claim.Role != Active // The active Pods serve until their replacements are ready.
+			write.HostAliases = have.HostAliases
 			changes = append(changes, write)
 		case !deployment.IsManaged():
+		case replicas == 0 && have.Called.Has(deployment.Slot):
 		case hasSize && isWrongSize:
 			changes = append(changes, effect.NewScale(deployment, replicas, claim.Because))
 		case mayDelete && others.Has(deployment.Slot):
@@ -78,7 +86,8 @@ const (
 	None Obstacle = iota
 	// NewSnapshots means that this decision creates snapshots, which may fail.
 	NewSnapshots
-	// Busy means that an object with the name of a Deployment or snapshot is terminating or unread.
+	// Busy means that an object with the name of a Deployment or snapshot is terminating or unread, or that a revision Service has
+	// no address yet.
 	Busy
 	// Foreign means that a Deployment of others has one of the names.
 	Foreign
@@ -86,8 +95,10 @@ const (
 	LostSnapshot
 )
 
-// Prepare creates the missing ConfigMap and Secret snapshots of a revision, and says what still keeps it from some Deployments.
-func Prepare(in *world.World, out *effect.Output, into world.Environment, config []v1alpha2.ConfigSnapshot) Obstacle {
+// Prepare creates the missing snapshots and revision Services of a revision, and says what still keeps it from some Deployments.
+func Prepare(
+	in *world.World, out *effect.Output, into world.Environment, config []v1alpha2.ConfigSnapshot, services []world.RevisionService,
+) Obstacle {
 	switch {
 	case into.Foreign() != nil:
 		return Foreign
@@ -95,7 +106,7 @@ func Prepare(in *world.World, out *effect.Output, into world.Environment, config
 		return Busy
 	case HasLostSnapshot(in, config):
 		return LostSnapshot
-	case !out.EnsureConfigCopies(config):
+	case !out.EnsureConfigCopies(config) || !out.EnsureRevisionServices(services):
 		return Busy
 	case !in.CopiesAreUsable(config):
 		return NewSnapshots

@@ -48,6 +48,8 @@ type ApplyDeployment struct {
 	Replicas     int32
 	// Template already uses the snapshots and the image digests.
 	Template corev1.PodTemplateSpec
+	// HostAliases have the addresses of its revision Services.
+	HostAliases []corev1.HostAlias
 	// MinReadySeconds and ProgressDeadlineSeconds of the Deployment, as approved with the revision.
 	MinReadySeconds, ProgressDeadlineSeconds int32
 	// RevisionNumber is that of the candidate. Any other revision has its Digest instead.

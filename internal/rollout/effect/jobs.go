@@ -53,6 +53,8 @@ type CreateJob struct {
 	Targets []jobrun.Target
 	Config  []v1alpha2.ConfigSnapshot
 	Images  []string
+	// HostAliases have the addresses of the tested revision's Services. A pre-promotion Job has none.
+	HostAliases []corev1.HostAlias
 }
 
 // Label returns the label that identifies the check or pre-promotion Job that a Job and its Pods run.
@@ -87,6 +89,16 @@ type JobPlan struct {
 	Epoch   int64
 	// WaitingFor says what the operator waits for before it starts the Job, or is empty.
 	WaitingFor string
+}
+
+// WithAliases returns the plan for a check whose Job calls some revision Services. The Job waits until they have addresses.
+func (plan JobPlan) WithAliases(in *world.World, services []world.RevisionService) JobPlan {
+	aliases, isComplete := in.HostAliases(services)
+	plan.HostAliases = aliases
+	if !isComplete {
+		plan.WaitingFor = "The Job starts when the revision Services exist"
+	}
+	return plan
 }
 
 // NewJobStatus returns the status of a Job that does not exist yet. number is 0 for the first run of a pre-promotion Job.

@@ -32,6 +32,14 @@ func (RoutePreview) Why() string  { return "the preview Service follows the cand
 func (Fence) Why() string         { return "a late write of a canceled switch has to fail" }
 func (OrphanService) Why() string { return "the Release no longer routes this Service" }
 
+func (ApplyRevisionService) Why() string {
+	return "the Pods of a revision call each other through this Service"
+}
+
+func (SetHostAliases) Why() string {
+	return "the revision Services of this Deployment have new addresses"
+}
+
 func (ChangeNodePorts) Why() string {
 	return "the new type or node port is approved, or the Service has left the Release"
 }

@@ -128,7 +128,7 @@ func (g *Gate) waitsForTests() []*effect.Wait {
 	cand := g.candidate.Status
 	hasPods := g.candidateIsPrepared() && g.in.NewestEnvironment(cand.Color).IsComplete(g.candidate.RequiredReplicas)
 	if hasPods && !g.candidate.WaitsForApprovalToStart() {
-		return listOf(cmp.Or(g.waitForOwnPods(), g.waitForChecks(), g.waitForRouting()))
+		return listOf(cmp.Or(g.waitForOwnPods(), g.waitForChecks(), g.candidate.WaitForRevisionServices(), g.waitForRouting()))
 	}
 
 	var waits []*effect.Wait

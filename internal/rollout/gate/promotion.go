@@ -96,6 +96,7 @@ func (g *Gate) waitForAuditRecords() *effect.Wait {
 func (g *Gate) newPromotion() *effect.SwitchRequest {
 	cand := g.candidate.Status
 	target := g.in.StoredRevision(cand.Digest).Status()
+	target.Version = cand.Version
 	target.Color = cand.Color
 	target.TemplateHash = cand.TemplateHash
 	target.Irreversible = target.Irreversible || g.in.ServiceThatRollbackEmpties(g.promoted.Active) != ""

@@ -129,7 +129,7 @@ func runJobChecks(
 		}
 		tested := deploymentToTest(in, r, inPlace, check)
 		missesPod, round := reachabilityOf(tested, others)
-		plan := planJob(r.Active, check, tested)
+		plan := planJob(r.Active, check, tested).WithAliases(in, in.RevisionServicesOf(&r.Active.RevisionStatus))
 		isDelayed := !out.IsDue(r.Active.StartTime.Add(world.Seconds(check.InitialDelaySeconds)))
 		switch {
 		case missesPod:

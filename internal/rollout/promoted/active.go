@@ -99,7 +99,8 @@ const ActiveWasDeleted = "The active Deployment was deleted"
 func prepareRestore(in *world.World, out *effect.Output, r Revisions, deployment *world.Instance) (isPossible bool) {
 	obstacle := colors.LostSnapshot
 	if in.ContentOf(&r.Active.RevisionStatus) != nil {
-		obstacle = colors.Prepare(in, out, world.Environment{deployment}, r.Active.Config)
+		services := in.RevisionServicesOf(&r.Active.RevisionStatus)
+		obstacle = colors.Prepare(in, out, world.Environment{deployment}, r.Active.Config, services)
 	}
 	switch {
 	case obstacle == colors.None:

@@ -109,6 +109,7 @@ func withMemory(to v1alpha2.RevisionStatus, memory *v1alpha2.LeftMemory) v1alpha
 		return to
 	}
 	was := memory.Active.DeepCopy()
+	to.Version = was.Version
 	to.Authors = was.Authors
 	to.CodeAuthors = was.CodeAuthors
 	to.Approvers = was.Approvers

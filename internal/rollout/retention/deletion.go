@@ -88,6 +88,7 @@ func (u *Planner) cleanUp() {
 	// 3. Give new owners to the objects that keep running, and delete the others.
 	staying, protectedDeployments := u.leaveInstances(protected)
 	u.leaveCopies(staying, protectedDeployments, protected)
+	leaveRevisionServices(u.in, &u.out, staying)
 	for _, source := range u.in.FormerSources {
 		orphan := effect.NewOrphanSource(source, source.MayResume(u.promoted.Active))
 		orphan.IsDeleted = true

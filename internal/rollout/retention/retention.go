@@ -2,7 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // Package retention is the stage for the objects that revisions need or leave behind: ConfigMap and Secret snapshots,
-// ControllerRevisions, Jobs and old votes. Deleting a Release must not end its traffic, so the stage also hands the running
+// revision Services, ControllerRevisions, Jobs and old votes. Deleting a Release must not end its traffic, so the stage also hands the running
 // application over to its Services. It keeps the list of rollbacks, vetoes and failed tests for approvers.
 //
 //	Plan          restores what the revisions in the status need, and deletes the rest
@@ -105,6 +105,7 @@ func Plan(
 	for _, running := range u.runningRevisions() {
 		u.restoreCopies(running)
 	}
+	restoreRevisionServices(in, &u.out, revisions)
 	u.warnOfPrunedObjects(&status)
 	u.warnOfDroppedServices()
 	u.narrowBudgets(status.Adopted)
@@ -119,6 +120,7 @@ func Plan(
 	u.unrouteDrainingPods()
 	u.deleteOutdatedPods(revisions.Unmodified(in, inPlace))
 	u.deleteUnusedCopies(&status)
+	deleteUnusedRevisionServices(in, &u.out, &status)
 	u.deleteJobs()
 	u.deleteRevisions(status.Digests()...)
 	u.freeKeysIfScarce(&status, votes.BreakGlass)

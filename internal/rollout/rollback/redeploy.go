@@ -89,7 +89,7 @@ func deployTarget(
 
 	obstacle := colors.Busy
 	if !mayStillGetTraffic(in, r.Active, services) {
-		obstacle = colors.Prepare(in, out, idle, target.Config)
+		obstacle = colors.Prepare(in, out, idle, target.Config, in.RevisionServicesOf(&target))
 	}
 	if obstacle == colors.LostSnapshot {
 		reportImpossible(out, request, target.Digest, "a ConfigMap or Secret snapshot is missing, and the original has changed").

@@ -78,7 +78,8 @@ func missingAfterReturn(in *world.World, out *effect.Output, r promoted.Revision
 	missing := slices.DeleteFunc(in.EnvironmentOf(&r.Previous.RevisionStatus), func(d *world.Instance) bool {
 		return d.Exists || d.Foreign || d.IsTerminating()
 	})
-	if len(missing) == 0 || colors.Prepare(in, out, missing, r.Previous.Config) != colors.None {
+	services := in.RevisionServicesOf(&r.Previous.RevisionStatus)
+	if len(missing) == 0 || colors.Prepare(in, out, missing, r.Previous.Config, services) != colors.None {
 		return nil
 	}
 	return missing

@@ -27,6 +27,40 @@ func (v *Verifier) findForeignEndpoints() *effect.Wait {
 	return effect.ForeignEndpoints(v.in.Release.Namespace, svc.Name, svc.ForeignEndpoints)
 }
 
+// findRevisionServiceThatLeadsElsewhere reports a revision Service that can reach anything but its revision, or is nil. Such a Service of the
+// rollback target only raises an alarm, and one of the candidate closes the gate.
+func (v *Verifier) findRevisionServiceThatLeadsElsewhere() *effect.Wait {
+	if v.status.Active == nil {
+		return nil
+	}
+	for _, promoted := range v.status.PromotedRevisions() {
+		for _, needed := range v.in.RevisionServicesOf(promoted) {
+			switch fault := findFaultOfRevisionService(v.in, needed); {
+			case fault == nil:
+			case promoted.Digest == v.status.Active.Digest:
+				return fault
+			default:
+				v.out.Report(effect.Alarm, fault)
+			}
+		}
+	}
+	return nil
+}
+
+func findFaultOfRevisionService(in *world.World, needed world.RevisionService) *effect.Wait {
+	stored := in.StoredRevisionService(needed)
+	if stored != nil && stored.ForeignEndpoints != "" {
+		return effect.ForeignEndpoints(in.Release.Namespace, stored.Name, stored.ForeignEndpoints)
+	}
+	isBeingRepaired := in.DeniedWrite == ""
+	if isBeingRepaired || (stored != nil && stored.Reaches(in.Release.Name, needed)) {
+		return nil
+	}
+	return effect.NewWait(v1alpha2.ReasonForeignEndpoints,
+		"Calls to %s may not reach their own revision, because Service %s was modified or deleted", needed.Listed, needed.Name).
+		Advise("The operator cannot repair it: %s", in.DeniedWrite)
+}
+
 // findServiceThatLeadsElsewhere reports a name of the active revision that leads to anything but its Pods, or is nil.
 func (v *Verifier) findServiceThatLeadsElsewhere() *effect.Wait {
 	active := v.status.Active

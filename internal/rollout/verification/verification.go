@@ -91,7 +91,7 @@ func Verify(in *world.World, services traffic.Services, next v1alpha2.ReleaseSta
 	v.recordAdoptedContent()
 
 	v.verifyEndpoints()
-	v.ForeignTraffic = v.findForeignEndpoints()
+	v.ForeignTraffic = cmp.Or(v.findForeignEndpoints(), v.findRevisionServiceThatLeadsElsewhere())
 	if services.PatchingSwitch() == nil {
 		v.ForeignTraffic = cmp.Or(v.ForeignTraffic, v.findServiceThatLeadsElsewhere(), v.findWrongImage())
 	}

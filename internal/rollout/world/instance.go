@@ -109,6 +109,8 @@ type Pod struct {
 	Faults []Fault
 	// IsRoutable is true if it has v1alpha2.RoutableLabel.
 	IsRoutable bool
+	// Mesh names the service mesh that handles its traffic, or is empty.
+	Mesh string
 	// Role is the value of its v1alpha2.RoleLabel.
 	Role string
 	// Unschedulable is true while it fits on no node, or waits for its PersistentVolumeClaims.

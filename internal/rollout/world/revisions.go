@@ -78,7 +78,7 @@ func (w *World) Owner() revision.Owner {
 
 // NewestRevision returns the revision of the current spec, with the ports in the manifests of its Services.
 func (w *World) NewestRevision() revision.Revision {
-	objects := revision.Objects{Sources: w.SourceVersions(), Config: w.Config.Wanted}
+	objects := revision.Objects{Sources: w.SourceVersions(), Config: w.Config.Wanted, Headless: w.HeadlessServices()}
 	for _, ref := range w.SpecServices() {
 		svc := cmp.Or(w.Service(ref.Name), &Service{})
 		ports := ref.ApprovedPorts(svc.Ports)

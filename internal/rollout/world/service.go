@@ -14,6 +14,7 @@ import (
 	"github.com/countersign/countersign/internal/revision"
 	"github.com/countersign/countersign/internal/revision/digest"
 	"github.com/countersign/countersign/internal/workload/pruning"
+	"github.com/countersign/countersign/internal/workload/servicespec"
 )
 
 // ServiceLimit is the largest number of Services that one Release can switch.
@@ -68,6 +69,9 @@ type Service struct {
 	HasDirectLoadBalancer bool
 	// Headless is true when it has no cluster IP.
 	Headless bool
+	// Settings and IPFamilies are what its revision Services copy.
+	Settings   servicespec.TrafficSettings
+	IPFamilies []corev1.IPFamily
 	// Marks keep its deployment tool from pruning it. Presence says whether that tool still has it.
 	Marks    pruning.Marks
 	Presence pruning.Presence

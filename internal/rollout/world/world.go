@@ -149,6 +149,8 @@ type Routing struct {
 	WorkloadBesideAdopted string
 	// UnusedPreviews are preview Services that the Release no longer needs.
 	UnusedPreviews []Preview
+	// RevisionServices are those of all revisions, sorted by name.
+	RevisionServices []StoredRevisionService
 }
 
 // Past has what the cluster keeps of earlier revisions.
@@ -181,6 +183,8 @@ type Protection struct {
 type Operator struct {
 	// Cluster is the id of the cluster, part of every digest.
 	Cluster string
+	// ClusterDomain is the DNS domain of the cluster. If it is empty, it is cluster.local.
+	ClusterDomain string
 	// URL is the web page of the Release, or empty.
 	URL string
 	// OperatorVersion is the version of this operator.

@@ -1,0 +1,78 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package colors
+
+import (
+	"slices"
+	"time"
+
+	"github.com/countersign/countersign/api/v1alpha2"
+	"github.com/countersign/countersign/internal/deadlines"
+	"github.com/countersign/countersign/internal/rollout/world"
+)
+
+// With spec.revisionServices, a Pod keeps calling the backends of its own revision while it serves its last requests. So the workloads of
+// such a revision end in the order of spec.workloads:
+//
+//	web-green              api-green
+//	is scaled to zero      keeps running
+//	its Pods have ended    is scaled to zero
+//
+// Only Pods from before the last switch can have clients. After an observation, the standby usually has none, and ends at once.
+
+// patienceOfCandidate is how long a terminating caller can delay a candidate that needs its color. That may be a hotfix.
+const patienceOfCandidate = 30 * time.Second
+
+// AwaitsCallers reports whether a candidate with a revision label has to let the workloads in its color end, before it writes its templates.
+func AwaitsCallers(in *world.World, color v1alpha2.Color, label string) bool {
+	called, _ := calledBackends(in, color, true)
+	return called.Any(func(d *world.Instance) bool { return d.RevisionHash != label })
+}
+
+// calledBackends returns the Deployments of a color that an earlier workload may still call. until is when the grace period of such a
+// caller ends, or zero.
+func calledBackends(in *world.World, color v1alpha2.Color, isCandidateWaiting bool) (called world.Environment, until time.Time) {
+	status := &in.Release.Status
+	for _, ending := range []*v1alpha2.RevisionStatus{status.RollbackRevision(), rolledBack(status)} {
+		if ending == nil || status.Active == nil || len(in.RevisionServicesOf(ending)) == 0 {
+			continue
+		}
+		endOfSwitch := status.Active.StartTime.Add(world.Seconds(max(status.Active.OverlapSeconds, ending.OverlapSeconds)))
+		hasCallers := false
+		for _, deployment := range in.EnvironmentFor(in.WorkloadsOf(ending), color) {
+			if hasCallers && deployment.RevisionHash == ending.Label() && deployment.Replicas > 0 {
+				called = append(called, deployment)
+			}
+			hadTraffic := slices.DeleteFunc(slices.Clone(deployment.Pods), func(pod world.Pod) bool {
+				return pod.Ended || pod.ContentHash != ending.Label() || pod.CreationTime.After(endOfSwitch)
+			})
+			for _, pod := range hadTraffic {
+				if end := endOfCalls(pod, isCandidateWaiting); end.IsZero() || !in.HasPassed(end) {
+					hasCallers = true
+					until = deadlines.Earliest(until, end)
+				}
+			}
+		}
+	}
+	return called, until
+}
+
+func rolledBack(status *v1alpha2.ReleaseStatus) *v1alpha2.RevisionStatus {
+	if status.RolledBack == nil {
+		return nil
+	}
+	return &status.RolledBack.RevisionStatus
+}
+
+// endOfCalls returns until when the operator waits for a Pod. It is zero until the Pod is deleted. On a lost node, it never ends.
+func endOfCalls(pod world.Pod, isCandidateWaiting bool) time.Time {
+	if !pod.Terminating {
+		return time.Time{}
+	}
+	grace := min(pod.GracePeriod, pod.DeclaredGracePeriod)
+	if isCandidateWaiting {
+		grace = min(grace, patienceOfCandidate)
+	}
+	return pod.DeletionTime.Add(grace)
+}
