@@ -45,8 +45,10 @@ spec:
       http:
         path: /
         port: http
+        statuses: ["200-299"]
     postPromotion:
     - name: live
       http:
         path: /
         port: http
+        statuses: ["200-299"]

@@ -36,6 +36,7 @@ spec:
       http:
         path: /healthz
         port: http
+        statuses: ["200-299"]
     postPromotion:
     - name: live
       periodSeconds: 1
@@ -43,3 +44,4 @@ spec:
       http:
         path: /healthz
         port: http
+        statuses: ["200-299"]

@@ -227,7 +227,7 @@ func (s Input) checksThatOnlyConnect() []Finding {
 	return []Finding{{
 		ID:               "OnlyConnects",
 		Problem:          "Check " + all[0].Name + " only opens a connection, which succeeds even if the process hangs",
-		Advice:           "If the application serves HTTP or gRPC, use such a check instead",
+		Advice:           `If the application serves HTTP or gRPC, use an http check with statuses: ["200-299"], or a grpc check`,
 		OnlyForCandidate: true,
 	}}
 }

@@ -13,7 +13,7 @@ import (
 )
 
 const (
-	routeCheck        = "{name: route, workload: shop, http: {port: http, path: /download}}"
+	routeCheck        = "{name: route, workload: shop, http: {port: http, path: /download, statuses: ['200-299']}}"
 	metricChecks      = "{name: success-rate, templateRef: {name: success-rate}}, {name: latency, templateRef: {name: latency}}"
 	withRouteCheck    = "checks: {postPromotion: [" + routeCheck + "]}"
 	withMetricChecks  = "checks: {postPromotion: [" + metricChecks + "]}"
