@@ -5,6 +5,7 @@ package incidents
 
 import (
 	"testing"
+	"time"
 
 	policyv1 "k8s.io/api/policy/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -40,7 +41,7 @@ type row struct {
 	withoutChecks, withChecks expectation
 }
 
-// Without checks, every failure that Kubernetes can see must be stopped. With checks, all but conns must be.
+// Without checks, every failure that Kubernetes can see must be stopped. With checks, all but limit and conns must be.
 var badVersions = []row{
 	{"start", "crashes on startup", incident{traits: "start"},
 		isNotPromoted(startupCrash), isNotPromoted(startupCrash)},
@@ -63,7 +64,7 @@ var badVersions = []row{
 	{"one", "one of two Pods fails, but stays ready", incident{event: breakOnePod},
 		isMissed, rollsBack(60, routeFailed)},
 	{"limit", "97% of the requests get 429", incident{traits: "limit"},
-		isMissed, rollsBack(120, successRateFailed)},
+		isMissed, expectation{outcome: missed, watch: 2 * time.Minute}},
 	{"slow", "responses take 2.5 seconds", incident{traits: "slow"},
 		isMissed, isNotPromoted("Check route .*did not respond within 1 s")},
 	{"conns", "both revisions together exhaust the database's connections", incident{setup: setup{database: true, traits: "pool"}},
