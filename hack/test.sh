@@ -46,12 +46,13 @@ e2e() {
   run_on_cluster "${1//\//-}" test "$packages" "${@:2}"
 }
 
-# tools tests the generators, the chart, the alerts and the test code itself. This also compiles every suite.
+# tools tests the generators, the chart, the alerts, the sample queries and the test code itself. This also compiles every suite.
 tools() {
   local hide=skipped
   run hack hack -short ./... "$@"
   run framework test -short $(go -C test list ./... | grep -v /simulation) "$@"
   run chart hack/gen/chart -count=1 ./... "$@"
+  run samples test -count=1 ./samples "$@"
   run alerts test/alerts -count=1 ./... "$@"
   run celcost test/celcost -count=1 -timeout=30m ./... "$@"
 }

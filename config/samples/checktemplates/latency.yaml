@@ -6,7 +6,7 @@
 # Without any request, the check is inconclusive, and the observation period does not advance.
 # Adapt the address, the metric and max. The histogram needs a finite bucket above max, or the check can never fail.
 # The range suits a scrape interval of up to 30 seconds. If you extend it, raise failureThreshold by the same duration.
-# make test-e2e SUITE=incidents runs this sample against Prometheus.
+# make test SUITE=tools runs this sample against Prometheus.
 apiVersion: countersign.dev/v1alpha2
 kind: CheckTemplate
 metadata: {name: latency}

@@ -109,7 +109,7 @@ func TestEverySampleNeedsItsData(t *testing.T) {
 	withTicket.Tickets.List = []string{"SHOP-42"}
 	for _, file := range files {
 		api := readSample(t, strings.TrimSuffix(filepath.Base(file), ".yaml"))
-		if api == nil { // a Prometheus query, which the suite incidents tests
+		if api == nil { // a Prometheus query, which test/samples tests
 			continue
 		}
 		requests, err := apirequest.Build(api, withTicket, noon)
