@@ -59,7 +59,7 @@ func (p *plugin) initCommand() *cobra.Command {
 		"no approval covers.\nIt includes the checks that the namespace's ApprovalPolicies require.\n" +
 		"The command changes nothing. With a file, it needs no cluster."
 	cmd.Flags().StringVarP(&file, "filename", "f", "", "File with the rendered manifests, or - for the standard input")
-	cmd.Flags().StringVar(&options.Name, "name", "", "Name of the Release. Defaults to the workloads' common prefix")
+	cmd.Flags().StringVar(&options.Name, "name", "", "Name of the Release. Defaults to its current name, the chart or the entry point")
 	return cmd
 }
 

@@ -14,6 +14,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -30,7 +31,7 @@ import (
 
 // Options are the choices of the user.
 type Options struct {
-	// Name is the name of the Release. It defaults to that of the Release in the manifests, or to the workloads' common prefix.
+	// Name is the name of the Release. It defaults to that of the Release in the manifests, or of the chart, or of the entry point.
 	Name string
 	// Required is what the namespace's ApprovalPolicies require. It defaults to nothing.
 	Required approval.RequiredChecks
@@ -44,6 +45,9 @@ type application struct {
 	services    []*corev1.Service
 	// proposals has the rule that chose each Deployment's strategy, by name.
 	proposals map[string]rule
+	// calls has the calls of each Deployment, as far as the manifests show them.
+	calls        map[*appsv1.Deployment][]call
+	ingressRules []ingressRule
 	// serving names the Deployments behind the listed Services. Only they can have checks.
 	serving map[string]bool
 	draft
@@ -52,12 +56,16 @@ type application struct {
 // Write returns the Release as YAML with comments.
 func Write(manifests Manifests, options Options) (string, error) {
 	a := newApplication(manifests)
-	var names []string
+	var workloads []Object
 	for _, deployment := range a.deployments {
-		names = append(names, deployment.Name)
+		workloads = append(workloads, deployment)
 	}
 	for _, cronJob := range a.cronJobs {
-		names = append(names, cronJob.Name)
+		workloads = append(workloads, cronJob)
+	}
+	var names []string
+	for _, workload := range workloads {
+		names = append(names, workload.GetName())
 	}
 	if len(names) == 0 {
 		return "", errors.New("the manifests have no Deployment and no CronJob that a Release can list")
@@ -69,34 +77,45 @@ func Write(manifests Manifests, options Options) (string, error) {
 	a.addPrePromotionJobs()
 	a.addChecks(options.Required)
 	a.nameUnmanagedWorkloads()
-	return a.printRelease(cmp.Or(options.Name, manifests.releaseName(), toLabel(a.baseName, v1alpha2.MaxName))), nil
+	defaultName := toLabel(cmp.Or(chartOf(workloads[0]), names[0]), v1alpha2.MaxName)
+	return a.printRelease(cmp.Or(options.Name, manifests.releaseName(), defaultName)), nil
 }
 
-// newApplication proposes the strategies, and sorts the Deployments as the operator does: blue/green first.
+// newApplication proposes the strategies, and sorts the Deployments.
 func newApplication(manifests Manifests) *application {
 	listable := slices.DeleteFunc(slices.Clone(manifests), func(object Object) bool { return isHook(object) || hasLongName(object) })
 	slices.SortStableFunc(listable, func(a, b Object) int { return cmp.Compare(a.GetName(), b.GetName()) })
 	a := &application{
-		manifests:   manifests,
-		deployments: All[*appsv1.Deployment](listable),
-		cronJobs:    All[*batchv1.CronJob](listable),
-		proposals:   map[string]rule{},
-		serving:     map[string]bool{},
+		manifests:    manifests,
+		deployments:  All[*appsv1.Deployment](listable),
+		cronJobs:     All[*batchv1.CronJob](listable),
+		proposals:    map[string]rule{},
+		calls:        map[*appsv1.Deployment][]call{},
+		ingressRules: readIngressRules(listable),
+		serving:      map[string]bool{},
 	}
 	for _, service := range All[*corev1.Service](listable) {
 		a.services = append(a.services, withTargetPorts(service))
 	}
-	var blueGreen, inPlace []*appsv1.Deployment
 	for _, deployment := range a.deployments {
 		a.proposals[deployment.Name] = proposeStrategy(a.profileOf(deployment))
-		if a.isBlueGreen(deployment) {
-			blueGreen = append(blueGreen, deployment)
-		} else {
-			inPlace = append(inPlace, deployment)
-		}
+		a.calls[deployment] = a.findCalls(deployment)
 	}
-	a.deployments = slices.Concat(blueGreen, inPlace)
+	a.sortDeployments()
 	return a
+}
+
+// chartLabel matches the label that helm create writes: the chart's name and its version, as in shop-1.2.0.
+var chartLabel = regexp.MustCompile(`^([a-z0-9][-.a-z0-9]*?)-v?\d+\.\d`)
+
+// chartOf returns the name of an object's Helm chart, or an empty string. Charts from the time of Helm 2 use the label chart.
+func chartOf(object Object) string {
+	labels := object.GetLabels()
+	match := chartLabel.FindStringSubmatch(cmp.Or(labels["helm.sh/chart"], labels["chart"]))
+	if match == nil {
+		return ""
+	}
+	return match[1]
 }
 
 func isHook(object Object) bool { return hook.TimeOf(object) != hook.NoHook }
