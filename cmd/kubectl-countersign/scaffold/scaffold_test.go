@@ -146,7 +146,7 @@ func TestWrite(t *testing.T) {
 		has, lacks  string
 	}{
 		{name: "blue/green first", input: deployment("mail") + shop, has: "{name: shop, strategy: BlueGreen}\n  # No Service", lacks: "outside"},
-		{name: "common prefix", input: api + deployment("shop-apidocs"), has: "metadata:\n  name: shop\n"},
+		{name: "common prefix", input: api + deployment("shop-apidocs"), has: "metadata:\n  name: shop-api\n"},
 		{name: "no common prefix", input: deployment("mail") + api, has: "metadata:\n  name: shop-api\n"},
 		{name: "another name", input: shop, options: Options{Name: "store"}, has: "metadata:\n  name: store"},
 		{name: "existing Release", input: shop + existingRelease("{name: shop}"), has: "metadata:\n  name: store"},
