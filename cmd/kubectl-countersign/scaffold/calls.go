@@ -133,3 +133,28 @@ func resolvesTo(labels []string, service *corev1.Service) bool {
 	}
 	return labels[1] == service.Namespace || strings.HasPrefix(labels[1], "$")
 }
+
+const callsGuide = "docs/user-guide/workloads.md#calls-between-workloads"
+
+// suggestRevisionServices leaves the decision to the team, because the manifests do not show whether the limits apply.
+func (a *application) suggestRevisionServices() {
+	blueGreen := a.listBlueGreen()
+	for _, caller := range blueGreen {
+		for _, c := range a.calls[caller] {
+			if !a.isBlueGreen(c.backend) || c.service.Spec.ClusterIP == corev1.ClusterIPNone {
+				continue
+			}
+			a.addComment("Workload " + caller.Name + " calls " + c.backend.Name + ", so a new version is tested with the old backend. " +
+				"Uncomment the setting below, and blue/green Pods call their own version instead. It has these limits:\n" +
+				"- It is unsupported with a service mesh.\n" +
+				"- In-place workloads, nginx's resolver, *_SERVICE_HOST and names with a trailing dot still reach the active version.\n" +
+				"- After a restore from a backup, the calls fail until the restore is confirmed.\n" +
+				"See " + callsGuide + ".\n" +
+				"revisionServices: true")
+			return
+		}
+	}
+	if len(blueGreen) > 1 { // an image can contain the name of its backend
+		a.addComment("If blue/green workloads call each other, see " + callsGuide + ".")
+	}
+}

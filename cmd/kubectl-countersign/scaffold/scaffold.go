@@ -74,6 +74,7 @@ func Write(manifests Manifests, options Options) (string, error) {
 
 	a.addWorkloads()
 	a.addServices()
+	a.suggestRevisionServices()
 	a.addPrePromotionJobs()
 	a.addChecks(options.Required)
 	a.nameUnmanagedWorkloads()
@@ -124,6 +125,10 @@ func hasLongName(object Object) bool { return len(object.GetName()) > v1alpha2.M
 
 func (a *application) isBlueGreen(deployment *appsv1.Deployment) bool {
 	return a.proposals[deployment.Name].strategy == v1alpha2.BlueGreen
+}
+
+func (a *application) listBlueGreen() []*appsv1.Deployment {
+	return slices.DeleteFunc(slices.Clone(a.deployments), func(deployment *appsv1.Deployment) bool { return !a.isBlueGreen(deployment) })
 }
 
 // withTargetPorts applies the API server's default, which rendered manifests lack.
