@@ -73,6 +73,7 @@ func Write(manifests Manifests, options Options) (string, error) {
 	a.baseName = cmp.Or(commonPrefix(names), names[0])
 
 	a.addWorkloads()
+	a.explainReplacement()
 	a.addServices()
 	a.suggestRevisionServices()
 	a.addPrePromotionJobs()
@@ -229,6 +230,26 @@ func (a *application) addWorkloads() {
 		entries = append(entries, entry{object: cronJob, fields: "name: " + quoteName(cronJob.Name) + ", kind: CronJob"})
 	}
 	a.addList("workloads", maxWorkloads, entries)
+}
+
+// explainReplacement names a difference from plain Kubernetes, where an unchanged Deployment keeps its Pods.
+func (a *application) explainReplacement() {
+	blueGreen := a.listBlueGreen()
+	if len(blueGreen) == 0 {
+		return
+	}
+	a.addComment("Each promotion replaces all blue/green Pods, even if their workload is unchanged.")
+	for _, deployment := range blueGreen {
+		var emptyDirs []string
+		for _, volume := range deployment.Spec.Template.Spec.Volumes {
+			if volume.EmptyDir != nil {
+				emptyDirs = append(emptyDirs, volume.Name)
+			}
+		}
+		if len(emptyDirs) > 0 {
+			a.addComment("Workload " + deployment.Name + " then loses the files in its emptyDir: " + strings.Join(emptyDirs, ", ") + ".")
+		}
+	}
 }
 
 func (a *application) addServices() {

@@ -63,3 +63,15 @@ func TestProposedStrategy(t *testing.T) {
 		})
 	}
 }
+
+func TestReplacedPods(t *testing.T) {
+	const volumes = "volumes: [{name: uploads, emptyDir: {}}, {name: files, configMap: {name: files}}, {name: tmp, emptyDir: {}}]"
+	inPlace := deploymentWith("mail", "", volumes)
+	got := write(t, deploymentWith("shop", "", volumes)+service("shop", "shop")+api+inPlace, Options{})
+	if !strings.Contains(got, "Workload shop then loses the files in its emptyDir: uploads, tmp.") || strings.Count(got, "emptyDir") != 1 {
+		t.Errorf("want only the emptyDir volumes of shop in\n%s", got)
+	}
+	if got := write(t, inPlace, Options{}); strings.Contains(got, "replaces") {
+		t.Errorf("want nothing about blue/green Pods in\n%s", got)
+	}
+}
