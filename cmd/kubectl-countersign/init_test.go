@@ -59,6 +59,16 @@ func TestInit(t *testing.T) {
 	s.wants(t, nil, "init shop -f -", false, "either a Helm release or a file")
 }
 
+func TestInitWritesACheckForEachRoute(t *testing.T) {
+	const manifests = `---
+{apiVersion: apps/v1, kind: Deployment, metadata: {name: web}, spec: {template: {metadata: {labels: {app: web}}}}}
+---
+{apiVersion: v1, kind: Service, metadata: {name: web}, spec: {selector: {app: web}, ports: [{port: 80}]}}`
+	sit(t, nil).wants(t, strings.NewReader(manifests), "init -f - --route / --route /items?ids=1,2", true,
+		"{name: smoke, workload: web, http: {port: 80, path: /, ",
+		`{name: route-2, workload: web, http: {port: 80, path: "/items?ids=1,2", `)
+}
+
 func TestInitNeedsNoClusterForAFile(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "rendered.yaml")
 	if err := os.WriteFile(file, []byte(deploymentManifest("web")), 0o600); err != nil {

@@ -22,7 +22,7 @@ var examples = []example{
 	{"List the Releases of all namespaces", "status -A"},
 	{"Read the changes of all Releases of an application", "diff -l app.kubernetes.io/part-of=shop"},
 	{"Approve all Releases of an application, in two clusters", "approve -l app.kubernetes.io/part-of=shop --contexts prod,dr"},
-	{"Write the Release for the running Helm release shop", "init shop -n prod"},
+	{"Write the Release for the running Helm release shop, with checks of two routes", "init shop -n prod --route / --route /products"},
 	{"Write the Release for rendered manifests, and choose its name", "init -f rendered.yaml --name shop"},
 	{"Find out why an approval does not count", "explain shop"},
 	{"See who approved the latest versions", "history shop"},

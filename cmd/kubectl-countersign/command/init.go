@@ -60,6 +60,8 @@ func (p *plugin) initCommand() *cobra.Command {
 		"The command changes nothing. With a file, it needs no cluster."
 	cmd.Flags().StringVarP(&file, "filename", "f", "", "File with the rendered manifests, or - for the standard input")
 	cmd.Flags().StringVar(&options.Name, "name", "", "Name of the Release. Defaults to its current name, the chart or the entry point")
+	cmd.Flags().StringArrayVar(&options.Routes, "route", nil,
+		"Path that must return 200 to 299 before and after a promotion. Can be repeated. Defaults to lenient checks of the Ingress's paths")
 	return cmd
 }
 

@@ -15,47 +15,94 @@ import (
 // defaultObservationSeconds is the default of the CRD schema. A policy's lower minimum is no reason to shorten it.
 const defaultObservationSeconds = 600
 
-// addChecks writes the required checks, and suggests others. The Release stays valid YAML if people uncomment the suggestions.
-func (a *application) addChecks(required approval.RequiredChecks) {
+// addChecks writes the required checks and those of the routes, and suggests others. The Release stays valid YAML if people
+// uncomment the suggestions.
+func (a *application) addChecks(required approval.RequiredChecks, routes []route) {
 	if required.ObservationSeconds > defaultObservationSeconds {
 		a.addLine(fmt.Sprintf("observationSeconds: %d # required by an ApprovalPolicy", required.ObservationSeconds))
 	}
-	a.addComment("Without postPromotion checks, a rollback follows crashes and failed probes, but not errors or latency.")
-	i := slices.IndexFunc(a.deployments, func(deployment *appsv1.Deployment) bool { return a.serving[deployment.Name] })
-	if i < 0 {
+	if len(routes) == 0 {
+		a.addComment("Without postPromotion checks, a rollback follows crashes and failed probes, but not errors or latency.")
+	}
+	tested := a.firstServing()
+	if tested == nil {
 		return
 	}
-	workload := a.deployments[i].Name
-	if !a.isBlueGreen(a.deployments[i]) { // The candidate has no Pods before the switch.
-		required.PrePromotion = nil
-	}
-
 	if len(a.serving) > 1 {
 		a.addComment("Each check tests one workload, so add checks for the others too.")
 	}
-	a.addComment("Check a real route, and use these CheckTemplates if your cluster has them (kubectl get checktemplates):")
-	a.addLine(commentIfEmpty(slices.Concat(required.PrePromotion, required.PostPromotion)) + "checks:")
-	if len(required.PrePromotion) > 0 {
-		a.addStage("prePromotion", workload, required.PrePromotion)
+	switch {
+	case len(routes) == 0:
+		a.addComment("Check a real route, or let init --route /PATH write the checks.")
+	case routes[0].statuses == toleratedStatuses:
+		a.addComment("These paths come from your Ingress or HTTPRoute, so any status below 500 passes. " +
+			"For checks that expect 200 to 299, use init --route /PATH.")
 	}
-	a.addStage("postPromotion", workload, required.PostPromotion)
-	a.addComment("  - {name: route, workload: " + quoteName(workload) + ", http: {port: YOUR-PORT, path: /YOUR/ROUTE}}")
+
+	before, after := a.listChecks(required, routes)
+	a.addLine(commentIfEmpty(slices.Concat(before, after)) + "checks:")
+	if len(before) > 0 {
+		a.addStage("prePromotion", before)
+	}
+	a.addStage("postPromotion", after)
+	if len(routes) == 0 {
+		a.addComment(fmt.Sprintf("  - {name: route, workload: %s, http: {port: YOUR-PORT, path: /YOUR/ROUTE, statuses: [%s]}}",
+			quoteName(tested.Name), successStatuses))
+	}
+	a.suggestTemplates(tested.Name, required.PostPromotion)
+}
+
+// firstServing returns the first Deployment that can have checks, or nil.
+func (a *application) firstServing() *appsv1.Deployment {
+	for _, deployment := range a.deployments {
+		if a.serving[deployment.Name] {
+			return deployment
+		}
+	}
+	return nil
+}
+
+// listChecks returns the lines of both stages. An in-place workload has no new Pods before the switch, so it is checked only afterward.
+func (a *application) listChecks(required approval.RequiredChecks, routes []route) (before, after []string) {
+	const why = " # required by an ApprovalPolicy"
+	if blueGreen := a.listBlueGreen(); len(blueGreen) > 0 {
+		for _, template := range required.PrePromotion {
+			before = append(before, checkEntry(blueGreen[0].Name, template)+why)
+		}
+	}
+	for _, template := range required.PostPromotion {
+		after = append(after, checkEntry(a.firstServing().Name, template)+why)
+	}
+	for i, r := range routes {
+		suffix := ""
+		if i > 0 {
+			suffix = fmt.Sprint("-", i+1)
+		}
+		if a.isBlueGreen(r.workload) {
+			before = append(before, r.checkEntry("smoke"+suffix))
+		}
+		after = append(after, r.checkEntry("route"+suffix))
+	}
+	return before, after
+}
+
+func (d *draft) addStage(stage string, checks []string) {
+	d.addLine(commentIfEmpty(checks) + "  " + stage + ":")
+	for _, check := range checks {
+		d.addLine(check)
+	}
+}
+
+func (d *draft) suggestTemplates(workload string, required []string) {
 	for _, template := range []string{"success-rate", "latency"} {
-		if !slices.Contains(required.PostPromotion, template) {
-			a.addComment(checkEntry(workload, template))
+		if !slices.Contains(required, template) {
+			d.addComment(checkEntry(workload, template) + " # if your cluster has this CheckTemplate")
 		}
 	}
 }
 
-func (d *draft) addStage(stage, workload string, templates []string) {
-	d.addLine(commentIfEmpty(templates) + "  " + stage + ":")
-	for _, template := range templates {
-		d.addLine(checkEntry(workload, template) + " # required by an ApprovalPolicy")
-	}
-}
-
-func commentIfEmpty(templates []string) string {
-	if len(templates) == 0 {
+func commentIfEmpty(checks []string) string {
+	if len(checks) == 0 {
 		return "# "
 	}
 	return ""

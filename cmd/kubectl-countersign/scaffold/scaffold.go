@@ -33,6 +33,8 @@ import (
 type Options struct {
 	// Name is the name of the Release. It defaults to that of the Release in the manifests, or of the chart, or of the entry point.
 	Name string
+	// Routes are the paths that checks request. They default to paths of the Ingresses and HTTPRoutes.
+	Routes []string
 	// Required is what the namespace's ApprovalPolicies require. It defaults to nothing.
 	Required approval.RequiredChecks
 }
@@ -77,7 +79,11 @@ func Write(manifests Manifests, options Options) (string, error) {
 	a.addServices()
 	a.suggestRevisionServices()
 	a.addPrePromotionJobs()
-	a.addChecks(options.Required)
+	routes, err := a.chooseRoutes(options.Routes)
+	if err != nil {
+		return "", err
+	}
+	a.addChecks(options.Required, routes)
 	a.nameUnmanagedWorkloads()
 	defaultName := toLabel(cmp.Or(chartOf(workloads[0]), names[0]), v1alpha2.MaxName)
 	return a.printRelease(cmp.Or(options.Name, manifests.releaseName(), defaultName)), nil
