@@ -102,9 +102,11 @@ spec:
   # No Service routes to it, so it must not start before its approval.
   - {name: shop-mail, strategy: InPlace}
   - {name: shop-invoices, kind: CronJob}
+  # Each promotion replaces all blue/green Pods, even if their workload is unchanged.
   services:
   - {name: shop}
   - {name: shop-api}
+  # If blue/green workloads call each other, see docs/user-guide/workloads.md#calls-between-workloads.
   # If a Job gets a new name with each upgrade, replace the end of that name with *.
   # A hook that helm install does not create in time is optional, so that the first promotion does not wait for it.
   prePromotionJobs:
@@ -121,12 +123,12 @@ spec:
   #   - {kind: Secret, name: key}
   # Without postPromotion checks, a rollback follows crashes and failed probes, but not errors or latency.
   # Each check tests one workload, so add checks for the others too.
-  # Check a real route, and use these CheckTemplates if your cluster has them (kubectl get checktemplates):
+  # Check a real route, or let init --route /PATH write the checks.
   # checks:
   #   postPromotion:
-  #   - {name: route, workload: shop, http: {port: YOUR-PORT, path: /YOUR/ROUTE}}
-  #   - {name: success-rate, workload: shop, templateRef: {name: success-rate}}
-  #   - {name: latency, workload: shop, templateRef: {name: latency}}
+  #   - {name: route, workload: shop, http: {port: YOUR-PORT, path: /YOUR/ROUTE, statuses: [200-299]}}
+  #   - {name: success-rate, workload: shop, templateRef: {name: success-rate}} # if your cluster has this CheckTemplate
+  #   - {name: latency, workload: shop, templateRef: {name: latency}} # if your cluster has this CheckTemplate
 `
 	if got := write(t, input, Options{}); got != want {
 		t.Errorf("got\n%s\nwant\n%s", got, want)
