@@ -166,11 +166,15 @@ func (c *chart) deriveState(ctx context.Context, from state, settings ...string)
 		return nil, err
 	}
 	s.release, err = scaffold.Write(s.manifests, s.options)
+	s.release = writtenChecks.ReplaceAllString(s.release, "")
 	if c.regulated && !c.hasExceptions {
 		s.release = withProposedJobs(s.release)
 	}
 	return s, err
 }
+
+// writtenChecks matches the checks that init writes for an Ingress. Simulated Pods accept connections, but do not respond to HTTP.
+var writtenChecks = regexp.MustCompile(`(?m)^  checks:\n(    .*\n)+`)
 
 var proposedJob = regexp.MustCompile(`(?m)^#   (- \{name: .*jobRef.*\})$`)
 
