@@ -47,10 +47,11 @@ func (l *denialLog) expectNone(t testing.TB) {
 	}
 }
 
-// isCausedByTests recognizes denials because of a namespace that a test has deleted, or a policy that it has added.
+// isCausedByTests recognizes denials because of a namespace that a test has deleted, or a policy or quota that it has added.
 func isCausedByTests(denial string) bool {
 	causes := []string{
 		"because it is being terminated",
+		"exceeded quota: no-more-services",
 		"ValidatingAdmissionPolicy 'no-records-",
 		"ValidatingAdmissionPolicy 'no-updates-",
 		"ValidatingAdmissionPolicy 'allowed-registries'",

@@ -163,7 +163,7 @@ func TestAQuotaForServicesBlocksOnlyTheCandidate(t *testing.T) {
 	s := openWholeChart(t)
 	s.ship(t, "v1", pairOf("", ownServices))
 	s.ship(t, "v2", pairOf("", ownServices))
-	quota := object(t, "apiVersion: v1\nkind: ResourceQuota\nmetadata: {name: services, namespace: "+s.Namespace+"}\nspec: {hard: {services: 1}}")
+	quota := object(t, "apiVersion: v1\nkind: ResourceQuota\nmetadata: {name: no-more-services, namespace: "+s.Namespace+"}\nspec: {hard: {services: 1}}")
 	s.install(t, quota)
 	framework.Eventually(t, "the quota applies", func() error {
 		stored, err := s.admin.of(quota).Get(framework.Context(), quota.GetName(), metav1.GetOptions{})

@@ -209,7 +209,7 @@ func (c *Candidate) adviceOnHeldWork() string {
 		return ""
 	}
 	return "The operator holds " + wording.Few(held, 3) + " until the approval. " +
-		"If the Pods cannot start without that, add previewReplicas: 0 to the spec of the Release"
+		"If the Pods cannot work without that, add previewReplicas: 0 to the spec of the Release"
 }
 
 // adviceOnChangedNeighbors names the serving workloads that an unready workload of the candidate can reach only in their active version.

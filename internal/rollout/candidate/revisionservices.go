@@ -70,11 +70,11 @@ func (c *Candidate) adviceOnEmptyServices(caller string) string {
 		fmt.Sprintf("If workload %s calls it, %s", caller, remedy))
 }
 
-// adviceOnFailedCheck is adviceOnEmptyServices for the workload whose check has failed.
+// adviceOnFailedCheck names the backends that the workload of a failed check may have called in vain.
 func (c *Candidate) adviceOnFailedCheck(declared []v1alpha2.Check) string {
 	for _, check := range declared {
 		if result := c.Checks.Find(c.Status.Digest, check.Name); result != nil && result.State == v1alpha2.CheckFailed {
-			return c.adviceOnEmptyServices(world.TestedBy(check, c.environment()).Slot.Workload)
+			return text.Sentences(c.adviceOnHeldWork(), c.adviceOnEmptyServices(world.TestedBy(check, c.environment()).Slot.Workload))
 		}
 	}
 	return ""
