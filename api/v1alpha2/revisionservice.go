@@ -10,8 +10,8 @@ import (
 	"strings"
 )
 
-// HostAliasesAnnotation, on the Pod template of a color, lists the hostAliases that the operator has added for
-// spec.revisionServices, as a JSON array. Neither it nor these entries are part of the revision.
+// HostAliasesAnnotation lists the hostAliases that the operator has added to a Pod template for spec.revisionServices, as a JSON
+// array. Neither it nor these entries are part of the revision.
 const HostAliasesAnnotation = "countersign.dev/host-aliases"
 
 // revisionServiceSuffix ends the name of each revision Service. The admission policy no-foreign-endpoints reserves these names.

@@ -56,7 +56,8 @@ func withoutOwnHostnames(aliases []corev1.HostAlias, pod *corev1.PodSpec) (remai
 		return hostname == pod.Hostname || slices.ContainsFunc(pod.HostAliases, defines)
 	}
 	for _, alias := range aliases {
-		if alias.Hostnames = slices.DeleteFunc(slices.Clone(alias.Hostnames), isOwn); len(alias.Hostnames) > 0 {
+		alias.Hostnames = slices.DeleteFunc(slices.Clone(alias.Hostnames), isOwn)
+		if len(alias.Hostnames) > 0 {
 			remaining = append(remaining, alias)
 		}
 	}
