@@ -159,6 +159,7 @@ func (s *sim) stepsNamed(names ...string) (jobs []v1alpha2.PrePromotionJob) {
 
 // newVersion gives a spec the steps and parts of a new version. Without faults, they are all healthy.
 func (s *sim) newVersion(spec *v1alpha2.ReleaseSpec) {
+	spec.RevisionServices = s.parts.calls.chance(750)
 	app := s.parts.app
 	if !app.on {
 		spec.PrePromotionJobs = s.withHookStep(spec.PrePromotionJobs)

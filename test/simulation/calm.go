@@ -105,6 +105,7 @@ func (s *sim) rest(when string) {
 		s.violate("I13", "writes do not stop %s", when)
 	}
 	s.atRest()
+	s.oracle.callsAtRest()
 	s.oracle.repairsAreDone()
 	s.oracle.allRecorded()
 }

@@ -82,6 +82,7 @@ func (s *sim) endpointsFor(svc *corev1.Service) []discoveryv1.Endpoint {
 			TargetRef:  &corev1.ObjectReference{Kind: "Pod", Namespace: p.Namespace, Name: p.Name, UID: p.UID},
 		})
 		if isReady && isActiveService(svc) {
+			s.pods[p.Name].hadTraffic = true
 			s.gotTraffic(p)
 		}
 	}

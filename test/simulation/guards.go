@@ -94,6 +94,8 @@ func guardService(actor string, before, after client.Object) string {
 		return ""
 	case before == nil:
 		return unless(isOperator(actor), "only the operator creates such a Service")
+	case isRevisionService(before): // It has no epoch.
+		return unless(isOperator(actor), "only the operator changes or deletes a revision Service")
 	case after == nil:
 		isPreview := before.GetLabels()[v1alpha2.RoleLabel] == v1alpha2.RolePreview
 		return unless(isOperator(actor) || actor == releaseOwner.name || isPreview || deletable(before), "the Service receives traffic")

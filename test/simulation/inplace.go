@@ -82,6 +82,8 @@ type parts struct {
 	adoptions part
 	// dependencies makes the colors compete for a quota or a database, or depend on a server.
 	dependencies dependencies
+	// calls gives most revisions spec.revisionServices, and changes the addresses of these Services.
+	calls part
 }
 
 func newParts(seed uint64) parts {
@@ -109,6 +111,7 @@ func newParts(seed uint64) parts {
 		chart:       newChart(seed),
 		budget:      newPart(seed, 0x627564676574, 2),
 		adoptions:   newPart(seed, 0x61646f7074, 3),
+		calls:       newPart(seed, 0x63616c6c73, 4),
 
 		workerService: partOf(seed, 0x6d61696c, seed%3 > 0),
 		servers:       partOf(seed, 0x63617274, slices.Contains([]uint64{1, 8, 9}, seed%14)),
@@ -148,4 +151,5 @@ func (s *sim) runParts() {
 	s.secondThoughts()
 	s.useHelm()
 	s.changeBudget()
+	s.toggleRevisionServices()
 }

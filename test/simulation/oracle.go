@@ -111,6 +111,8 @@ type oracle struct {
 	createdUnsigned map[key]bool
 	// mustServe are the Services that a story expects to have a ready endpoint after each step.
 	mustServe []string
+	// assigned has each alias that a revision Service has ever stood for.
+	assigned map[alias]*assignment
 	followers
 	podLog
 	claim
@@ -207,6 +209,7 @@ func newOracle(s *sim) *oracle {
 	o.replicaLog = newReplicaLog()
 	o.podLog = newPodLog()
 	o.claim = newClaim()
+	o.assigned = map[alias]*assignment{}
 	o.mailSelector.app = "mail"
 	o.open("")
 	return o
@@ -252,6 +255,7 @@ func contentOf(spec v1alpha2.ReleaseSpec) string {
 func (o *oracle) observe(r record) {
 	o.orphanedService(r)
 	o.onRecord(r)
+	o.observeCalls(r)
 	if o.sim.isSource(r.key) {
 		o.observeSource(r)
 		return

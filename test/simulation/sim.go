@@ -123,7 +123,7 @@ func newSim(seed uint64) *sim {
 	s.fitParts()
 	s.weather = newWeather(s.rng)
 	s.server = newAPIServer(s.now, func() int { return s.steps })
-	s.server.mutate = s.admitBudget
+	s.server.mutate = s.mutate
 	s.server.admit = s.guards
 	s.oracle = newOracle(s)
 	s.server.observe = s.oracle.observe
@@ -222,6 +222,7 @@ func (s *sim) controllers() {
 			s.deploymentController(d)
 		}
 		s.garbageCollector()
+		s.collectRevisionServices()
 	}
 	if s.calm || s.rng.IntN(10) < 6 {
 		s.kubelet()

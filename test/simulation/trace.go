@@ -91,7 +91,7 @@ func digestOf(o client.Object) string {
 			o.Spec.UnknownAuthorPolicy, o.Spec.Adoptions)
 	case *appsv1.Deployment:
 		return fmt.Sprintf("%s x%d ready %d/%d available %d labels %v", o.Spec.Template.Spec.Containers[0].Image, *o.Spec.Replicas,
-			o.Status.ReadyReplicas, o.Status.Replicas, o.Status.AvailableReplicas, labelled(o))
+			o.Status.ReadyReplicas, o.Status.Replicas, o.Status.AvailableReplicas, labelled(o)) + addressesOf(&o.Spec.Template)
 	case *corev1.Pod:
 		return fmt.Sprintf("%s ready %t routable %t", imageOf(o), ready(o), hasRoutingLabel(o))
 	case *corev1.Service:
@@ -129,6 +129,9 @@ func obstaclesOf(svc *corev1.Service) (text string) {
 	if svc.Spec.ExternalName != "" {
 		text += " host " + svc.Spec.ExternalName
 	}
+	if isRevisionService(svc) {
+		text += " at " + svc.Spec.ClusterIP
+	}
 	if isPadded(svc) {
 		text += " padded"
 	}
@@ -151,6 +154,9 @@ func releaseLine(o *v1alpha2.Release) string {
 	out := fmt.Sprintf("gen %d %s x%d", o.Generation, named(webImage(o)), *o.Spec.Replicas)
 	for _, ref := range editable(o.Spec).Workloads {
 		out += fmt.Sprintf(" %s%.1s", ref.Name, strings.ToLower(string(ref.Strategy)))
+	}
+	if o.Spec.RevisionServices {
+		out += " revisionServices"
 	}
 	for _, suffix := range suffixesOf(o) {
 		value := o.Annotations[v1alpha2.VotePrefix+suffix]

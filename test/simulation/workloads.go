@@ -58,6 +58,11 @@ type podFacts struct {
 	runs string
 	// owner is the UID of the Pod's Deployment.
 	owner types.UID
+	// template is the one that it was made from, and createdAt the version of that write.
+	template  *corev1.PodTemplateSpec
+	createdAt int64
+	// hadTraffic is true once it has been a ready endpoint of an active Service.
+	hadTraffic bool
 }
 
 // live returns the objects of a kind. Callers must not change them.
@@ -193,6 +198,7 @@ func (s *sim) trimPods(pods []*corev1.Pod, desired int) {
 		for _, p := range pods {
 			if surplus > 0 && ready(p) != unready {
 				s.must(s.server.remove("deployment-controller", keyOf(p), nil))
+				s.drainCalls(p)
 				surplus--
 			}
 		}
@@ -213,6 +219,7 @@ func (s *sim) startPod(d *appsv1.Deployment, hash string) *podFacts {
 	facts := &podFacts{
 		name: created.GetName(), deployment: d.Name, image: imageOf(p), port: p.Spec.Containers[0].Ports[0].ContainerPort,
 		startAt: s.clock.Add(time.Second), readyAt: s.clock.Add(delay), ip: fmt.Sprintf("10.0.%d.%d", s.podNumber/250, s.podNumber%250+1), owner: d.UID,
+		template: &d.Spec.Template, createdAt: s.server.version,
 	}
 	s.delay(facts)
 	s.pods[facts.name], s.podAt[facts.ip] = facts, facts
