@@ -12,6 +12,7 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/equality"
 
 	"github.com/countersign/countersign/api/v1alpha2"
 )
@@ -270,4 +271,42 @@ func (o *oracle) callsAtRest() {
 			s.violate("I26", "no revision, Deployment or Pod needs Service %s, but it still exists: %s", svc.Name, s.whyNot())
 		}
 	}
+}
+
+// withAddressesOf returns an earlier template with the addresses of a later one, as far as the Service of its own address was deleted.
+func (o *oracle) withAddressesOf(earlier, later *corev1.PodTemplateSpec) *corev1.PodTemplateSpec {
+	aliases := aliasesIn(earlier)
+	if len(aliases) != len(later.Spec.HostAliases) || !slices.ContainsFunc(aliases, o.isLost) {
+		return earlier
+	}
+	t := earlier.DeepCopy()
+	for i, a := range aliases {
+		if o.isLost(a) {
+			t.Spec.HostAliases[i].IP = later.Spec.HostAliases[i].IP
+		}
+	}
+	if t.Annotations[v1alpha2.HostAliasesAnnotation] != "" {
+		t.Annotations[v1alpha2.HostAliasesAnnotation] = later.Annotations[v1alpha2.HostAliasesAnnotation]
+	}
+	return t
+}
+
+// changesOnlyAddresses reports whether a write only replaces the addresses of deleted Services. It checks I2: the Pods serve meanwhile.
+func (o *oracle) changesOnlyAddresses(r record) bool {
+	was, existed := r.before.(*appsv1.Deployment)
+	now, exists := r.after.(*appsv1.Deployment)
+	if !existed || !exists || slices.Equal(aliasesIn(&was.Spec.Template), aliasesIn(&now.Spec.Template)) {
+		return false
+	}
+	want := was.Spec
+	want.Template = *o.withAddressesOf(&was.Spec.Template, &now.Spec.Template)
+	want.Strategy = now.Spec.Strategy
+	if !equality.Semantic.DeepEqual(want, now.Spec) {
+		return false
+	}
+	if update := now.Spec.Strategy.RollingUpdate; update == nil || update.MaxUnavailable.String() != "0%" {
+		o.sim.violate("I2", "the Pods of %s get new addresses, and some of them can be missing meanwhile", now.Name)
+	}
+	o.sim.seen.add("Deployments with new addresses")
+	return true
 }

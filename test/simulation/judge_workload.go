@@ -32,6 +32,9 @@ func (o *oracle) observeDeployment(r record) {
 	if d, is := r.after.(*appsv1.Deployment); is && (r.before == nil || harmOf(r.before.(*appsv1.Deployment), r) == changeOfTemplate) {
 		defer func() { o.ownTemplate[d.Name] = &d.Spec.Template }()
 	}
+	if o.changesOnlyAddresses(r) {
+		return
+	}
 	if o.podsStart(r); r.before == nil {
 		if rel := o.sim.release(); rel != nil && rel.Status.Candidate == nil {
 			o.sim.seen.add("candidates deployed before their record")
@@ -167,7 +170,12 @@ func (o *oracle) putsBack(d *appsv1.Deployment, r record) bool {
 	number := d.Spec.Template.Annotations[v1alpha2.RestartsAnnotation]
 	forged := !equality.Semantic.DeepEqual(own.Spec, d.Spec.Template.Spec) ||
 		number != own.Annotations[v1alpha2.RestartsAnnotation] && number != "" && v1alpha2.ParseNumber(number) == 0
-	return forged && equality.Semantic.DeepEqual(withoutTimes(own), withoutTimes(&now.Spec.Template))
+	return forged && o.isWrittenAgain(own, &now.Spec.Template)
+}
+
+// isWrittenAgain reports whether a template is an earlier one of the operator, except for its times and the addresses of deleted Services.
+func (o *oracle) isWrittenAgain(own, now *corev1.PodTemplateSpec) bool {
+	return equality.Semantic.DeepEqual(withoutTimes(o.withAddressesOf(own, now)), withoutTimes(now))
 }
 
 // withoutTimes returns a template without the times of its write and of its restart.
@@ -192,7 +200,7 @@ func (o *oracle) restoresActive(r record) bool {
 		return false
 	}
 	wasModified := o.tampered[now.Name] > 0 && !equality.Semantic.DeepEqual(own, &was.Spec.Template)
-	isOwn := equality.Semantic.DeepEqual(withoutTimes(own), withoutTimes(&now.Spec.Template))
+	isOwn := o.isWrittenAgain(own, &now.Spec.Template)
 	update := now.Spec.Strategy.RollingUpdate
 	keepsPods := update != nil && update.MaxUnavailable.String() == "0%" && *now.Spec.Replicas == *was.Spec.Replicas
 	return wasModified && isOwn && keepsPods && held(now) == o.everOffered[active.Digest].blueGreen[workloadOf(now.Name)]
