@@ -21,6 +21,7 @@ func (s *sim) settleDown() {
 	s.insistOnSelector()
 	s.spoilAtEnd()
 	s.changePortAtEnd()
+	s.changeAddressesAtEnd()
 	if s.parts.servers.chance(600) {
 		s.changeServerAtEnd()
 	} else {

@@ -67,6 +67,9 @@ var reached = []string{
 	"writes denied permanently",
 	"recoveries from a bad backend", "recoveries from a revision that holds the database", "scale-ups within a quota",
 	"unapproved endpoints terminated", "Pods of a kept ReplicaSet terminated", "grace periods limited",
+	"revision Services created", "revision Services deleted", "revision Services deleted after their owners",
+	"revision Services changed by others", "Deployments with new addresses", "addresses changed at the end", "check Jobs with aliases",
+	"backends ended after their callers", "promotions that change spec.revisionServices", "rollbacks that change spec.revisionServices",
 }
 
 // rare are events that only a few of a thousand seeds reach. `make sim` runs 2,000 seeds. TestVetoEndsThePods
@@ -78,6 +81,8 @@ var common = []string{
 	"promotions", "rollbacks", "automatic rollbacks", "requested rollbacks", "repairs", "candidates halted", "observations passed",
 	"votes", "withdrawals", "rejections", "crashes", "conflicts", "timeouts", "takeovers", "evictions", "steps started", hooksSent,
 	"promotions to 0 blue/green workloads", "promotions to 2 blue/green workloads", "promotions to 3 blue/green workloads",
+	"revision Services deleted", "Deployments with new addresses", "addresses changed at the end",
+	"promotions that change spec.revisionServices",
 }
 
 // check fails if the seeds have reached too few events for their number. Any product change can alter the events of a seed,

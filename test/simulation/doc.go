@@ -30,6 +30,9 @@
 //
 // A server can be optional. One apply then enables or disables it, and the Release keeps listing its Service.
 //
+// In a quarter of the simulations, most revisions have spec.revisionServices. Somebody deletes these Services or changes their selectors
+// without admission, and a new one soon gets the address of a deleted one. The oracle follows each entry in hostAliases to its Service.
+//
 // The squatter passes admission. She takes the names that the active revision or the rollback target lists, and changes Services that
 // a promotion has returned. Her Services lead to her own Pods or hosts, and have padding, owners or finalizers that hinder the operator.
 // Single writes of the operator are denied until people fix that. The oracle starts from the names in the approved manifests, and

@@ -152,4 +152,5 @@ func (s *sim) runParts() {
 	s.useHelm()
 	s.changeBudget()
 	s.toggleRevisionServices()
+	s.meddleWithRevisionService()
 }

@@ -223,6 +223,9 @@ func (o *oracle) countWorkloadChanges(c *commitment) {
 	if (len(from.blueGreen) == 0) != (len(to.blueGreen) == 0) {
 		o.sim.seen.add(verb + " that gain or lose the colors")
 	}
+	if from.spec != nil && to.spec != nil && from.spec.RevisionServices != to.spec.RevisionServices {
+		o.sim.seen.add(verb + " that change spec.revisionServices")
+	}
 	for _, service := range o.sim.serverApps() {
 		was := from.backendOf(service)
 		now := to.backendOf(service)

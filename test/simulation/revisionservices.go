@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -76,6 +77,59 @@ func (s *sim) toggleRevisionServices() {
 	if s.parts.calls.chance(s.weather.edit / 6) {
 		_ = s.edit(dave, func(rel *v1alpha2.Release) { rel.Spec.RevisionServices = !rel.Spec.RevisionServices })
 	}
+}
+
+// meddleWithRevisionService sometimes deletes a revision Service, or makes it select each revision. Admission stops all but the intruder.
+func (s *sim) meddleWithRevisionService() {
+	p := s.parts.calls
+	if !p.chance(10) || len(s.revisionServices()) == 0 {
+		return
+	}
+	all := s.revisionServices()
+	k := keyOf(all[p.rng.IntN(len(all))])
+	switch p.rng.IntN(4) {
+	case 0:
+		s.seen.add("revision Services changed by others")
+		inStorage(s, k, func(svc *corev1.Service) { svc.Spec.Selector = map[string]string{v1alpha2.ReleaseLabel: releaseName} })
+	case 1:
+		_ = s.server.remove(releaseOwner.name, k, nil)
+	default:
+		s.must(s.server.remove(intruder, k, nil))
+	}
+}
+
+// changeAddressesAtEnd deletes all revision Services while an approved candidate waits for the end of a change freeze. As after a restore,
+// the new ones get other addresses, also those of the other revision. Nobody has to approve anything again.
+func (s *sim) changeAddressesAtEnd() {
+	if !s.parts.calls.chance(600) || len(s.revisionServices()) == 0 {
+		return
+	}
+	setFreeze := func(freeze *v1alpha2.ChangeFreeze) {
+		inStorage(s, policyKey("production"), func(p *v1alpha2.ApprovalPolicy) { p.Spec.ChangeFreeze = freeze })
+	}
+	s.apply(s.newImage(good), 0)
+	s.mustEdit(func(rel *v1alpha2.Release) { rel.Spec.RevisionServices = true })
+	s.awaitCandidate("a candidate with revision Services")
+	candidate := onOffer(s.release())
+	setFreeze(&v1alpha2.ChangeFreeze{Reason: "a restore"})
+	s.approveAll()
+	s.wait(10 * time.Second)
+
+	for _, svc := range s.revisionServices() {
+		s.must(s.server.remove(intruder, keyOf(svc), nil))
+	}
+	s.await(func() bool { return s.oracle.podWithWrongAddress() == "" })
+	if pod := s.oracle.podWithWrongAddress(); pod != "" {
+		s.violate("I26", "Pod %s keeps the address of a deleted Service: %s", pod, s.whyNot())
+	}
+
+	setFreeze(nil)
+	s.await(func() bool { return activeIn(s.release()) == candidate })
+	if activeIn(s.release()) != candidate {
+		s.violate("I26", "new addresses cost the candidate its approvals: %s", s.whyNot())
+	}
+	s.rest("after a promotion with new addresses")
+	s.seen.add("addresses changed at the end")
 }
 
 // addressesOf describes the aliases in a template.
