@@ -264,6 +264,7 @@ func (o *oracle) callsAtRest() {
 		}
 		if c := rel.Status.Candidate; c != nil {
 			used[c.RevisionHash] = true
+			used[c.RevisionHash+v1alpha2.FirstPodSuffix] = true
 		}
 	}
 	for _, svc := range s.revisionServices() {
