@@ -99,7 +99,8 @@ func claimIdleColor(c Candidate, services traffic.Services) colors.Claim {
 			isUnused = c.in.HasPassed(claim.Until) || hasFailedTotally(c.in, deployment)
 		}
 		replicas := c.promoted.LimitIdleReplicas(deployment.Replicas)
-		if isUnused || (c.unapproved && !c.replacesPrevious) {
+		callsStrangers := !c.MayContinue() && c.in.HasLostAddress(deployment) // Nothing gives it new addresses meanwhile.
+		if isUnused || callsStrangers || (c.unapproved && !c.replacesPrevious) {
 			replicas = 0
 		}
 		if replicas < deployment.Replicas {

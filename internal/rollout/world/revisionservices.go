@@ -125,6 +125,15 @@ func (w *World) HasCurrentAliases(environment Environment, needed []RevisionServ
 	return isComplete && environment.All(func(d *Instance) bool { return hostaliases.AreCurrent(d.Template, aliases) })
 }
 
+// HasLostAddress reports whether a Deployment has an alias for an address that no Service of its revision has.
+func (w *World) HasLostAddress(deployment *Instance) bool {
+	return slices.ContainsFunc(hostaliases.Added(deployment.Template), func(alias corev1.HostAlias) bool {
+		return !slices.ContainsFunc(w.RevisionServices, func(stored StoredRevisionService) bool {
+			return stored.Label == deployment.RevisionHash && slices.Contains(stored.Addresses, alias.IP)
+		})
+	})
+}
+
 // HeadlessServices returns the names of the Services without a cluster IP. Their names resolve to Pods, which no alias can follow.
 func (w *World) HeadlessServices() (names []string) {
 	for i := range w.Services {
