@@ -56,6 +56,7 @@ func (a *app) handler() http.Handler {
 	mux.HandleFunc("GET /{$}", a.answer)
 	mux.HandleFunc("GET /healthz", a.answer)
 	mux.HandleFunc("GET /slow", a.answerSlowly)
+	mux.HandleFunc("GET /api/"+a.settings.version, a.answer)
 	mux.HandleFunc("GET /upstream", a.callUpstream)
 	mux.HandleFunc("GET /readyz", func(w http.ResponseWriter, _ *http.Request) { a.write(w, http.StatusOK) })
 	mux.HandleFunc("GET /metrics", a.writeMetrics)

@@ -21,6 +21,8 @@ func TestHealth(t *testing.T) {
 		want         int
 	}{
 		{0, "GET", "/healthz", 200},
+		{0, "GET", "/api/v1", 200},
+		{0, "GET", "/api/v2", 404},
 		{19 * time.Second, "GET", "/healthz", 200},
 		{time.Second, "GET", "/healthz", 503}, // SICK_AFTER has passed
 		{0, "GET", "/", 503},

@@ -7,6 +7,7 @@
 //	GET  /            {"version": ..., "pod": ...}, or 503 while unhealthy
 //	GET  /healthz     200, or 503 while unhealthy
 //	GET  /slow?for=2s the same as /, after this delay (default 2.5 s)
+//	GET  /api/v2      the same as / in version v2, and 404 in any other, like an API that each version changes
 //	GET  /upstream    calls the demoapp at UPSTREAM, and reports both versions, such as v2/v1; or 502
 //	                  With ?connection=new, it uses no keep-alive connection.
 //	GET  /readyz      200, also while unhealthy
