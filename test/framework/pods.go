@@ -118,11 +118,16 @@ func (c *Cluster) route(t T, target client.Object) (httpClient *http.Client, url
 // ServedVersion returns the version of the demo application that responds behind a Service.
 func (a *App) ServedVersion(t T, serviceName string) (string, error) {
 	t.Helper()
+	return a.servedVersionAt(t, serviceName, "/")
+}
+
+func (a *App) servedVersionAt(t T, serviceName, path string) (string, error) {
+	t.Helper()
 	var service corev1.Service
 	if err := a.Client(t, Admin).Get(Context(), client.ObjectKey{Namespace: a.Namespace, Name: serviceName}, &service); err != nil {
 		return "", err
 	}
-	body, err := a.TryRequest(t, http.MethodGet, &service, "/")
+	body, err := a.TryRequest(t, http.MethodGet, &service, path)
 	if err != nil {
 		return "", err
 	}
@@ -134,8 +139,14 @@ func (a *App) ServedVersion(t T, serviceName string) (string, error) {
 // AwaitServing waits until a Service responds with a version.
 func (a *App) AwaitServing(t T, serviceName, version string) {
 	t.Helper()
+	a.AwaitServingAt(t, serviceName, "/", version)
+}
+
+// AwaitServingAt is [App.AwaitServing] for another path. At /upstream, a frontend also names the version of its backend, as in v2/v1.
+func (a *App) AwaitServingAt(t T, serviceName, path, version string) {
+	t.Helper()
 	Eventually(t, "Service "+serviceName+" serves "+version, func() error {
-		served, err := a.ServedVersion(t, serviceName)
+		served, err := a.servedVersionAt(t, serviceName, path)
 		if err == nil && served != version {
 			return errors.New("it serves " + served)
 		}
