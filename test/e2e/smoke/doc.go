@@ -2,7 +2,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // Package smoke tests Countersign with real containers: promotion and rollback under load, Helm, several workloads, Jobs,
-// ConfigMap snapshots, autoscaling and restarts. By default, it starts a local cluster with one node, which needs root on Linux:
+// ConfigMap snapshots, autoscaling and restarts. By default, it starts a local cluster with one node, and before it
+// one with two nodes for the tests that need DNS. That needs root on Linux:
 //
 //	make test-e2e
 //	make test-e2e RUN=TestPromotionAndRollback
@@ -14,6 +15,6 @@
 //	export COUNTERSIGN_E2E_LOAD_IMAGE="kind load image-archive"
 //	make test-e2e
 //
-// All tests share one installation. Each uses its own namespace, and names its cluster-scoped objects after it. A test that
+// The tests of a cluster share one installation. Each uses its own namespace, and names its cluster-scoped objects after it. A test that
 // depends on the local cluster calls framework.RequireLocal.
 package smoke

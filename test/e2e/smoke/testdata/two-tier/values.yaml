@@ -4,6 +4,9 @@
 tag: v1
 observationSeconds: 600
 progressDeadlineSeconds: 600
+revisionServices: false
+# With this value, the frontend is ready only if it can call the API, and it keeps calling the API while it terminates.
+frontendNeedsAPI: false
 workloads:
   shop:
     START_DELAY: 20s

@@ -8,6 +8,9 @@ metadata: {name: shop}
 spec:
   workloads: [{name: shop}, {name: shop-api}]
   services: [{name: shop}, {name: shop-api}]
+  {{- if .Values.revisionServices }}
+  revisionServices: true
+  {{- end }}
   checks:
     prePromotion:
     - {name: frontend, workload: shop, http: {port: http, path: /healthz}}
@@ -15,6 +18,7 @@ spec:
   observationSeconds: {{ .Values.observationSeconds }}
   progressDeadlineSeconds: {{ .Values.progressDeadlineSeconds }}
 {{- range $name, $env := .Values.workloads }}
+{{- $needsAPI := and $.Values.frontendNeedsAPI (eq $name "shop") }}
 ---
 apiVersion: v1
 kind: Service
@@ -41,8 +45,11 @@ spec:
         - {name: {{ $key }}, value: {{ $value | quote }}}
         {{- end }}
         ports: [{name: http, containerPort: 8080}]
+        {{- if $needsAPI }}
+        lifecycle: {preStop: {sleep: {seconds: 5}}}
+        {{- end }}
         readinessProbe:
-          httpGet: {path: /readyz, port: http}
+          httpGet: {path: {{ if $needsAPI }}/upstream{{ else }}/readyz{{ end }}, port: http}
           periodSeconds: 2
           timeoutSeconds: 5
 {{- end }}
