@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"time"
 
@@ -17,14 +18,19 @@ import (
 )
 
 const (
-	samples  = "config/samples"
-	loadRate = 200
+	samples     = "config/samples"
+	application = "test/demo/shop.yaml"
+	// pageWithBackend responds with the versions of the frontend and the backend, such as v2/v2.
+	pageWithBackend = "/upstream"
+	loadRate        = 200
 )
 
-// demo drives the sample Release with kubectl, so that the audience sees commands that it can repeat.
+// demo drives a Release with kubectl, so that the audience sees commands that it can repeat.
 type demo struct {
 	*framework.App
 	started time.Time
+	// revisionNumber is that of the last candidate.
+	revisionNumber int64
 }
 
 func newDemo(t framework.T, cluster *framework.Cluster) *demo {
@@ -52,9 +58,8 @@ func (d *demo) definePolicy(t framework.T) {
 }
 
 func (d *demo) releaseFirstVersion(t framework.T) {
-	d.printHeading(t, "A developer applies the first release: it gets no traffic before people approve it")
-	d.Kubectl(t, framework.Developer, "apply", "-f", filepath.Join(samples, "service.yaml"))
-	digest := d.applySample(t, "v1")
+	d.printHeading(t, "A developer applies a frontend and its backend: they get no traffic before people approve them")
+	digest := d.applyVersion(t, "v1")
 	d.showRelease(t)
 	d.approveWithKubectl(t, framework.QA, digest)
 	d.approveWithKubectl(t, framework.Security, digest)
@@ -66,20 +71,23 @@ func (d *demo) startClient(t framework.T) (stop func() load.Summary) {
 		t.Logf("# On a real node, a client would now send requests, and count those that fail")
 		return func() load.Summary { return load.Summary{} }
 	}
-	t.Logf("# A client now sends %d requests a second, each on a new connection", loadRate)
-	client := d.StartLoad(t, framework.LoadOptions{Rate: loadRate})
+	t.Logf("# A client now sends %d requests a second, each on a new connection and through both workloads", loadRate)
+	client := d.StartLoad(t, framework.LoadOptions{Path: pageWithBackend, Rate: loadRate})
 	return func() load.Summary {
 		traffic := client.Stop(t)
-		t.Logf("\n# Requests of the client: %s", traffic)
+		t.Logf("\n# Requests of the client, by frontend/backend: %s", traffic)
 		return traffic
 	}
 }
 
 func (d *demo) releaseSecondVersion(t framework.T) {
-	d.printHeading(t, "Version 2: its author, a vote in another person's name and kubectl --as are refused")
-	digest := d.applySample(t, "v2")
+	d.printHeading(t, "Version 2 starts beside version 1: each frontend calls its own backend")
+	digest := d.applyVersion(t, "v2")
 	d.showRelease(t)
+	d.showVersions(t, d.Name, "v1")
+	d.showVersions(t, d.Name+"-preview", "v2")
 
+	d.printHeading(t, "Version 2 needs approvals: its author, a vote in another person's name and kubectl --as are denied")
 	_, err := d.TryKubectl(t, framework.Developer, d.approvalArgs(framework.Developer, digest)...)
 	framework.ExpectDenied(t, "the author approves", err, "You changed this release, so you cannot approve it")
 	_, err = d.TryKubectl(t, "mallory", d.approvalArgs(framework.QA, digest)...)
@@ -94,15 +102,13 @@ func (d *demo) releaseSecondVersion(t framework.T) {
 
 func (d *demo) releaseThirdVersion(t framework.T) {
 	d.printHeading(t, "Version 3 changes after a vote: the vote no longer counts")
-	digest := d.applySample(t, "v3")
-	approvedRevision := d.Release(t).Status.RevisionNumber
+	digest := d.applyVersion(t, "v3")
 	d.approveWithKubectl(t, framework.QA, digest)
 
-	t.Logf("# %s/release.yaml with demoapp:v3 and a new environment variable", samples)
-	const env = "        env:\n        - {name: BANNER, value: sale}\n"
-	const nextField = "        imagePullPolicy"
-	d.KubectlApply(t, framework.Developer, strings.Replace(readSample(t, d.Cluster, "v3"), nextField, env+nextField, 1))
-	changed := d.AwaitCandidateAfter(t, approvedRevision).Status
+	t.Logf("# %s with demoapp:v3 and a new environment variable", application)
+	const env = "        env:\n"
+	const banner = "        - {name: BANNER, value: sale}\n"
+	changed := d.apply(t, strings.Replace(readManifests(t, d.Cluster, application, "v3"), env, env+banner, 1))
 	d.showRelease(t, "-o", `jsonpath={range .status.votes[*]}{.key}: counted={.counted}, {.message}{"\n"}{end}`)
 	if len(changed.Votes) == 0 || changed.Votes[0].Counted {
 		t.Fatalf("want alice's approval to be listed but not counted after the change, got %+v", changed.Votes)
@@ -127,24 +133,40 @@ func (d *demo) printHeading(t framework.T, title string) {
 	t.Logf("\n=== %s [%.0fs]", title, time.Since(d.started).Seconds())
 }
 
-// applySample applies a version as the developer, and waits until it awaits approval.
-func (d *demo) applySample(t framework.T, version string) (digest string) {
-	t.Logf("# %s/release.yaml with demoapp:%s", samples, version)
-	d.KubectlApply(t, framework.Developer, readSample(t, d.Cluster, version))
-	return d.AwaitCandidate(t)
+// applyVersion applies a version of both workloads as the developer, and waits until it awaits approval.
+func (d *demo) applyVersion(t framework.T, version string) (digest string) {
+	t.Logf("# %s with demoapp:%s", application, version)
+	return d.apply(t, readManifests(t, d.Cluster, application, version)).Candidate.Digest
 }
 
-// readSample returns the sample Release with a version of the application, adapted to the cluster's node.
-func readSample(t framework.T, cluster *framework.Cluster, version string) string {
-	raw, err := os.ReadFile(filepath.Join(framework.Root(t), samples, "release.yaml"))
+func (d *demo) apply(t framework.T, manifests string) v1alpha2.ReleaseStatus {
+	d.KubectlApply(t, framework.Developer, manifests)
+	status := d.AwaitCandidateAfter(t, d.revisionNumber).Status
+	d.revisionNumber = status.Candidate.RevisionNumber
+	return status
+}
+
+var checksOfRelease = regexp.MustCompile(`(?m)^  checks:\n(    .*\n)*`)
+
+// readManifests returns a file of the repository with a version of the application, adapted to the cluster's node.
+func readManifests(t framework.T, cluster *framework.Cluster, file, version string) string {
+	raw, err := os.ReadFile(filepath.Join(framework.Root(t), file))
 	framework.Must(t, err)
-	manifest := strings.ReplaceAll(string(raw), "demoapp:v1", "demoapp:"+version)
+	manifests := strings.ReplaceAll(string(raw), "demoapp:v1", "demoapp:"+version)
 	if cluster.RunsContainers() {
-		return manifest
+		return manifests
 	}
 	// No container could respond to the checks, or to an HTTP probe, which the operator repeats before a rollback.
-	manifest, _, _ = strings.Cut(manifest, "  checks:\n")
-	return strings.Replace(manifest, "httpGet:\n            path: /readyz\n", "tcpSocket:\n", 1)
+	manifests = checksOfRelease.ReplaceAllString(manifests, "")
+	return strings.ReplaceAll(manifests, "httpGet:\n            path: /readyz\n", "tcpSocket:\n")
+}
+
+// showVersions requests a page that the frontend gets from its backend. Both must have a version.
+func (d *demo) showVersions(t framework.T, service, version string) {
+	if d.RunsContainers() {
+		d.AwaitServingAt(t, service, pageWithBackend, version+"/"+version)
+		t.Logf("# GET http://%s%s: frontend %s, backend %[3]s", service, pageWithBackend, version)
+	}
 }
 
 func (d *demo) approvalArgs(approver, digest string) []string {

@@ -28,7 +28,7 @@ The node of this cluster is simulated.
 func runInstall(t framework.T) {
 	cluster := framework.OpenCluster(t, local.MeantName())
 	install(t, cluster)
-	_, err := build.WriteBin("release.yaml", readSample(t, cluster, "v1"), 0o644)
+	_, err := build.WriteBin("release.yaml", readManifests(t, cluster, samples+"/release.yaml", "v1"), 0o644)
 	framework.Must(t, err)
 	t.Logf(nextSteps)
 	startWebUI(t, cluster)

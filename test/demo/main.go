@@ -60,7 +60,7 @@ func runDemo(t framework.T, name string, keep bool) {
 	install(t, cluster)
 	t.Logf("Countersign is ready after %.1f s", time.Since(start).Seconds())
 
-	t.Logf("[5/5] Running the demo (about a minute)")
+	t.Logf("[5/5] Running the demo (one or two minutes)")
 	if !keep {
 		t.Logf("To keep the cluster and open the web UI in your browser, add FLAGS=--keep to the command.")
 	}

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net/http"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha2"
@@ -45,17 +46,28 @@ func (d *demo) reportResult(t framework.T, traffic load.Summary, unhealthyAt tim
 		}
 	}
 	failed := traffic.Failed + traffic.Unexpected
+	mixed := countMixedResponses(traffic)
 	trafficFields := "node=simulated traffic=unmeasured"
 	if d.RunsContainers() {
-		trafficFields = fmt.Sprintf("sent=%d failed=%d sick=%d", traffic.Sent, failed, traffic.Sick)
+		trafficFields = fmt.Sprintf("sent=%d failed=%d mixed=%d sick=%d", traffic.Sent, failed, mixed, traffic.Sick)
 	}
 	fields := fmt.Sprintf("%s promotions=%d rollbacks=%d vote_to_switch_ms=%.1f unhealthy_to_rollback_ms=%d requests_per_cycle=%d",
 		trafficFields, promotions, rollbacks, promotionLatency.Seconds()*1000, rollbackLatency.Milliseconds(), perCycle)
-	if t.Failed() || failed > 0 || promotions != wantPromotions || rollbacks != wantRollbacks {
+	if t.Failed() || failed > 0 || mixed > 0 || promotions != wantPromotions || rollbacks != wantRollbacks {
 		t.Logf("demo: FAILED %s", fields)
-		t.Fatalf("want no error, no failed request, %d promotions and %d rollback", wantPromotions, wantRollbacks)
+		t.Fatalf("want no error, no failed request, no mixed versions, %d promotions and %d rollback", wantPromotions, wantRollbacks)
 	}
 	t.Logf("demo: ok %s", fields)
+}
+
+// countMixedResponses counts those whose frontend and backend had different versions.
+func countMixedResponses(traffic load.Summary) (count int) {
+	for _, seen := range traffic.Versions {
+		if frontend, backend, hasBoth := strings.Cut(seen.Version, "/"); hasBoth && frontend != backend {
+			count += seen.Answers
+		}
+	}
+	return count
 }
 
 // medianPromotionLatency returns the median time from the last approval to the switch of the Service.
@@ -74,7 +86,8 @@ func (d *demo) medianPromotionLatency(t framework.T, requests []framework.Reques
 func countRequestsOfCycle(requests []framework.Request, after time.Time) (count int) {
 	var applies []time.Time
 	for _, r := range requests {
-		isApply := r.User == "dev@example.com" && r.Verb == "patch" && r.Resource == "releases" && r.Code == http.StatusOK
+		isOfFrontend := r.Resource == "deployments" && r.Name == "shop"
+		isApply := r.User == "dev@example.com" && r.Verb == "patch" && isOfFrontend && r.Code == http.StatusOK
 		if isApply && r.Received.After(after) {
 			applies = append(applies, r.Received)
 		}
