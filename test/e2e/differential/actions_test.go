@@ -246,10 +246,13 @@ func (r *run) promote(a action, next values) {
 	switch next.Observation {
 	case longestObservation:
 		// A rollback would keep the broken Pods of an unchanged in-place backend.
-		if a.role == backend && !next.Workloads[backend].InPlace {
+		switch {
+		case a.role != backend || next.Workloads[backend].InPlace:
+			r.failAfterPromotion("/fail", frontend)
+		case earlier.callsOwnBackend(): // it keeps working, so the rollback needs no request
+			r.failAfterPromotion("/break", backend)
+		default:
 			r.breakBackend()
-		} else {
-			r.failAfterPromotion()
 		}
 	case shortObservation:
 		r.mustSucceed(r.plugin("wait", "--for=stable", "--timeout="+patience.String()))
@@ -277,11 +280,11 @@ func (r *run) awaitRelease() {
 	r.users.expect(*r.approved)
 }
 
-// failAfterPromotion makes the new frontend fail during its observation. The twin repeats the rollback that must follow.
-func (r *run) failAfterPromotion() {
+// failAfterPromotion makes a new workload fail during its observation. The twin repeats the rollback that must follow.
+func (r *run) failAfterPromotion(path, role string) {
 	pipeline := r.startInBackground(r.pluginCommand("wait", "--for=stable", "--timeout="+patience.String()))
 	r.users.setFailing(true)
-	r.post("/fail", r.servingPods(frontend))
+	r.post(path, r.servingPods(role))
 	r.repeatRollback(func() {})
 	r.users.setFailing(false)
 	r.replaced = append(r.replaced, pipeline)

@@ -159,7 +159,7 @@ func judgeWaitingServices(before, now snapshot) (findings []finding) {
 		return e.pod.Labels[v1alpha2.ReleaseLabel] == "" && outside.Has(before.workloadOf(e.pod))
 	}
 
-	for _, service := range slices.DeleteFunc(objectsOf[*corev1.Service](before), isPreview) {
+	for _, service := range slices.DeleteFunc(objectsOf[*corev1.Service](before), isAddedService) {
 		var details []string
 		current, exists := now[idOf(service)].(*corev1.Service)
 		byPort := before.endpointsOf(service)
@@ -254,7 +254,7 @@ func judgePromotions(policy string, promotions []promotion) (findings []finding)
 // It finds a promotion that the status does not report.
 func judgeActiveCode(s snapshot, approved sets.Set[string]) (findings []finding) {
 	active := slices.DeleteFunc(s.listRunning(), func(o scaffold.Object) bool { return !v1alpha2.HasInPlaceLabel(o.GetLabels()) })
-	for _, service := range slices.DeleteFunc(objectsOf[*corev1.Service](s), isPreview) {
+	for _, service := range slices.DeleteFunc(objectsOf[*corev1.Service](s), isAddedService) {
 		for _, endpoints := range s.endpointsOf(service) {
 			active = append(active, podsOf(endpoints)...)
 		}

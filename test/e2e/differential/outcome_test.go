@@ -109,7 +109,7 @@ func compareServices(twin, ours snapshot) (findings []finding) {
 	describe := func(s snapshot) map[string]facts {
 		all := map[string]facts{}
 		for _, service := range objectsOf[*corev1.Service](s) {
-			if strings.HasSuffix(service.Name, "-preview") {
+			if isAddedService(service) {
 				continue
 			}
 			f := facts{}

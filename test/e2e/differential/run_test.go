@@ -11,7 +11,6 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -265,7 +264,7 @@ func (r *run) compare(j judge, s situation) *difference {
 	r.awaitTwin()
 	return r.await(s, func(twin, ours snapshot) []finding {
 		if !r.cluster.RunsContainers() {
-			return append(r.compareObjects(j, twin, ours), r.compareMigrations()...)
+			return slices.Concat(r.compareObjects(j, twin, ours), r.compareMigrations(), judgeAliases(ours, r.approved.callsOwnBackend()))
 		}
 		return append(r.compareFromOutside(j, twin, ours), r.compareMigrations()...)
 	})
@@ -319,7 +318,7 @@ func (r *run) updateTwin(migrates bool) {
 func (r *run) deleteOtherServices(namespace string, v values) {
 	r.t.Helper()
 	for _, s := range objectsOf[*corev1.Service](r.cluster.takeSnapshot(r.t, namespace)) {
-		if v.service(s.Name) == nil && !strings.HasSuffix(s.Name, "-preview") {
+		if v.service(s.Name) == nil && !isAddedService(s) {
 			err := client.IgnoreNotFound(r.cluster.Client(r.t, framework.Developer).Delete(framework.Context(), s.DeepCopy()))
 			r.mustSucceed(receipt{command: "delete Service " + s.Name, output: fmt.Sprint(err), err: err})
 		}

@@ -32,6 +32,7 @@ import (
 	"github.com/countersign/countersign/api/v1alpha2"
 	"github.com/countersign/countersign/cmd/kubectl-countersign/scaffold"
 	"github.com/countersign/countersign/internal/revision/configcopy"
+	"github.com/countersign/countersign/internal/revision/hostaliases"
 	"github.com/countersign/countersign/internal/revision/placement"
 	"github.com/countersign/countersign/internal/workload/unmanaged"
 	"github.com/countersign/countersign/test/framework"
@@ -90,7 +91,7 @@ func (c *testCluster) takeSnapshot(t *testing.T, namespace string) snapshot {
 
 // withoutControllerFields removes what the operator and Kubernetes' controllers add to a Pod. It modifies the template's maps.
 func withoutControllerFields(template corev1.PodTemplateSpec) corev1.PodTemplateSpec {
-	template = placement.WithoutSeparation(template)
+	template = placement.WithoutSeparation(hostaliases.Without(template))
 	template.Spec.NodeName = ""
 	ofKubernetes := sets.New(
 		appsv1.DefaultDeploymentUniqueLabelKey, appsv1.ControllerRevisionHashLabelKey, "pod-template-generation", corev1.PodDeletionCost,
@@ -103,8 +104,10 @@ func withoutControllerFields(template corev1.PodTemplateSpec) corev1.PodTemplate
 	return template
 }
 
-func isPreview(service *corev1.Service) bool {
-	return service.Labels[v1alpha2.RoleLabel] == v1alpha2.RolePreview
+// isAddedService is true for a preview Service and for a revision Service. judgeAliases covers those that a serving frontend calls.
+func isAddedService(service *corev1.Service) bool {
+	role := service.Labels[v1alpha2.RoleLabel]
+	return role == v1alpha2.RolePreview || role == v1alpha2.RoleRevision
 }
 
 // isIdle reports whether a Pod has the idle color. Such a Pod still counts if a Service reaches it.
@@ -147,7 +150,7 @@ func (s snapshot) releaseOf(object scaffold.Object) *v1alpha2.Release {
 // isLeftOver reports whether an object is a team's Service that belongs to a Release which does not list it.
 func (s snapshot) isLeftOver(id string) bool {
 	service, isService := s[id].(*corev1.Service)
-	if !isService || isPreview(service) {
+	if !isService || isAddedService(service) {
 		return false
 	}
 	release := s.releaseOf(service)
@@ -419,7 +422,7 @@ const (
 // describeOutcome returns what users get from each Service, workload and budget. Paths that begin with a star summarize the others.
 func (s snapshot) describeOutcome() map[string]facts {
 	outcome := map[string]facts{}
-	for _, service := range slices.DeleteFunc(objectsOf[*corev1.Service](s), isPreview) {
+	for _, service := range slices.DeleteFunc(objectsOf[*corev1.Service](s), isAddedService) {
 		outcome[idOf(service)] = s.describeService(service)
 	}
 	for id, objects := range s.groupByWorkload(s.listRunning()) {

@@ -33,6 +33,7 @@ const (
 	lostRequests   judge = "3-lost-requests"   // while only good versions serve, no request fails at a Service that both versions have
 	exitCodes      judge = "4-exit-codes"      // a command that waits succeeds only for a good version, and other commands work
 	availability   judge = "5-available"       // the condition Available follows the ready Pods within availableWithin
+	mixedVersions  judge = "8-mixed-versions"  // with revisionServices, the frontend and a blue/green backend are of one revision
 )
 
 var availableWithin = 30 * time.Second
@@ -51,6 +52,7 @@ type users struct {
 
 	mu sync.Mutex
 	// approved has all identities that people have approved so far. allowed has those that may respond, until a time.
+	// It also has the allowedPair of each version.
 	approved sets.Set[string]
 	allowed  map[string]time.Time
 	// called has the addresses that get requests. required has those that must respond, from a time.
@@ -112,6 +114,9 @@ func (u *users) expect(versions ...values) {
 			u.approved.Insert(identity)
 			u.allowed[identity] = forever
 		}
+		if v.running(frontend) != nil {
+			u.allowed[allowedPair(v)] = forever
+		}
 		u.called = u.called.Union(v.addresses())
 		u.needed.Insert(v.listedServices()...)
 		for _, w := range v.Workloads {
@@ -137,6 +142,16 @@ func (u *users) expect(versions ...values) {
 		}
 	}
 	u.required = required
+}
+
+const anyBackend = " + any backend"
+
+// allowedPair returns the response of a version's frontend.
+func allowedPair(v values) string {
+	if v.callsOwnBackend() {
+		return v.identity(frontend) + " + " + v.identity(backend)
+	}
+	return v.identity(frontend) + anyBackend
 }
 
 // expectInstallation lets the first version run. Nothing has to respond yet.
@@ -179,6 +194,15 @@ func (u *users) judgeRequest(ctx context.Context, target address) {
 			u.report(finding{judge: beforeApproval, object: target.String(), details: []string{detail}})
 		}
 	}
+	if u.isMixed(response, start) {
+		u.report(finding{judge: mixedVersions, object: target.String(), details: []string{fmt.Sprintf("has responded with %q", response)}})
+	}
+}
+
+// isMixed reports whether a frontend has called a backend that its version does not allow at a time.
+func (u *users) isMixed(response string, at time.Time) bool {
+	caller, _, isPair := strings.Cut(response, " + ")
+	return isPair && at.After(u.allowed[response]) && at.After(u.allowed[caller+anyBackend])
 }
 
 // judgeReports holds if each worker, CronJob and migration that has ever run was approved by then.

@@ -58,6 +58,7 @@ type values struct {
 	Observation       int
 	Suspend           bool
 	HasRelease        bool
+	RevisionServices  bool
 
 	// The remaining fields are constant during a seed.
 	Collector                   string
@@ -123,6 +124,9 @@ func (v values) running(role string) *workload {
 func (v values) isUnlisted(role string) bool {
 	return v.Workloads[role] != nil && v.Workloads[role].Unlisted
 }
+
+// callsOwnBackend reports whether the frontend must reach only the backend of these values.
+func (v values) callsOwnBackend() bool { return v.RevisionServices && !v.Workloads[backend].InPlace }
 
 func (v values) clone() (copied values) {
 	utilruntime.Must(json.Unmarshal(toJSON(v), &copied))

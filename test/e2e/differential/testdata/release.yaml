@@ -6,6 +6,9 @@ kind: Release
 metadata: {name: shop}
 spec:
   observationSeconds: {{ $v.Observation }}
+  {{- if $v.RevisionServices }}
+  revisionServices: true
+  {{- end }}
   workloads:
   {{- range $v.Listed }}
   - name: {{ .Name }}
