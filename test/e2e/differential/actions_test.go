@@ -86,6 +86,8 @@ func (r *run) install(a action) {
 	} else {
 		options.wait = 0 // nothing serves until the approval
 	}
+	v.RevisionServices = r.revisionServices // adopted Pods never have the setting
+	r.contents.Insert(v.content())
 	r.mustSucceed(r.write(v.clone(), options))
 	r.mustSucceed(r.plugin("wait", "--for=tested", "--timeout="+patience.String()))
 
@@ -115,6 +117,9 @@ func (r *run) planDeployment(a action) values {
 	}
 	for _, e := range a.edits {
 		edits[e](&next, a)
+	}
+	if a.togglesRevisionServices {
+		next.RevisionServices = !next.RevisionServices
 	}
 	next.Migration = r.supported(next.Migration)
 	r.protectUnlisted(&next)

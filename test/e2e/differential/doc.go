@@ -6,7 +6,7 @@
 // TestSeeds generates ordinary actions from a seed: Helm 3 and 4, kubectl, the plugin, edits of the chart and of the Release, good
 // and bad versions, approvals and rollbacks. The plain twin gets only the approved changes, and repeats each rollback. The
 // application in ./shop runs in real containers, and clients call each Service all the time. The judges in users_test.go look only
-// from outside, at responses, ready endpoints and exit codes.
+// from outside, at responses, ready endpoints and exit codes. Even seeds begin with spec.revisionServices, and any seed can toggle it.
 //
 //	make test-e2e SUITE=differential
 //	make test-e2e SUITE=differential FLAGS="-seeds=101-110 -actions=15"

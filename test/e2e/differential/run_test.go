@@ -77,6 +77,8 @@ type run struct {
 	// firstFailure is the judge of the first finding without an excuse, and failedAt its number of actions.
 	firstFailure judge
 	failedAt     int
+	// changedAddresses counts the revision Services that the test has deleted.
+	changedAddresses int
 	// findings counts those without an excuse, and excused the others, by their known difference.
 	findings int
 	excused  map[string]int
@@ -104,6 +106,9 @@ func (r *run) play(t *testing.T) {
 		r.transcribe("=== %s", a)
 		r.before = r.cluster.takeSnapshot(t, r.namespace)
 		r.perform(a)
+		if a.changesAddress {
+			r.changeAddress()
+		}
 		r.judgeReplacedPipelines()
 		r.judgePending(situation{})
 		t.Logf("seed %d: %s (%s)", r.seed, a, time.Since(start).Round(time.Second))

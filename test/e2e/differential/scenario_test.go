@@ -20,6 +20,8 @@ type scenario struct {
 	// adopted is true if the application runs before it gets its Release.
 	adopted   bool
 	migration string
+	// revisionServices is the setting of the first Release.
+	revisionServices bool
 	// actions begins with the installation.
 	actions []action
 }
@@ -50,6 +52,8 @@ type action struct {
 	role         string
 	// choice selects among the variants of a kind or an edit.
 	choice int
+	// togglesRevisionServices is one more edit of a deployment. changesAddress follows any kind of action.
+	togglesRevisionServices, changesAddress bool
 }
 
 type (
@@ -198,7 +202,19 @@ func generateScenario(seed uint64, length int) scenario {
 		s.actions = append(s.actions, generateAction(rng, n))
 	}
 	s.actions[0].kind = installShop
+	s.addRevisionServices()
 	return s
+}
+
+// addRevisionServices has its own random stream, so that it changes no other choice of a seed.
+func (s *scenario) addRevisionServices() {
+	rng := rand.New(rand.NewPCG(s.seed, 2))
+	s.revisionServices = s.seed%2 == 0
+	for i := range s.actions {
+		a := &s.actions[i]
+		a.togglesRevisionServices = rng.IntN(3) == 0 && a.kind == deploy
+		a.changesAddress = rng.IntN(4) == 0
+	}
 }
 
 // weightOfAction says how often a kind is chosen.
@@ -248,11 +264,18 @@ func (a action) String() string {
 	case scaleDeployment, scaleInValues:
 		text += " (" + a.role + ")"
 	}
+	if a.togglesRevisionServices {
+		text += "; toggles revisionServices"
+	}
+	if a.changesAddress {
+		text += "; then any revision Service of the backend gets a new address"
+	}
 	return text
 }
 
 func (s scenario) String() string {
 	text := fmt.Sprintf("seed %d: %s, Release %s, adopted: %t, migration: %s", s.seed, s.tool, s.setup, s.adopted, s.migration)
+	text += fmt.Sprint(", revisionServices: ", s.revisionServices)
 	for _, a := range s.actions {
 		text += "\n  " + a.String()
 	}

@@ -88,14 +88,15 @@ func shrinkScenario(shortest scenario, attempts int, fails func(scenario) (scena
 type tally struct {
 	mu                                 sync.Mutex
 	seeds, actions, requests, findings int
+	changedAddresses                   int
 	excused                            map[string]int
 }
 
 var totals = framework.Share(func(t framework.T) *tally {
 	all := &tally{excused: map[string]int{}}
 	t.Cleanup(func() {
-		t.Logf("differential: %d seeds, %d actions, %d requests, %d findings, known differences used: %v",
-			all.seeds, all.actions, all.requests, all.findings, all.excused)
+		t.Logf("differential: %d seeds, %d actions, %d changed addresses, %d requests, %d findings, known differences used: %v",
+			all.seeds, all.actions, all.changedAddresses, all.requests, all.findings, all.excused)
 	})
 	return all
 })
@@ -105,6 +106,7 @@ func (all *tally) addSeed(r *run) {
 	defer all.mu.Unlock()
 	all.seeds++
 	all.actions += r.begun
+	all.changedAddresses += r.changedAddresses
 	all.findings += r.findings
 	if r.users != nil {
 		all.requests += r.users.countRequests()

@@ -62,6 +62,10 @@ type users struct {
 	listed, needed, workloads sets.Set[string]
 	// isFailing is true while the test makes Pods fail.
 	isFailing bool
+	// backendLostUntil is when the frontend must reach its backend again, after the test has deleted their revision Service.
+	backendLostUntil time.Time
+	// serving has the values that serve at that time.
+	serving values
 	// healthySince and downSince are zero unless that state lasts.
 	healthySince, downSince time.Time
 	sent                    int
@@ -154,6 +158,24 @@ func allowedPair(v values) string {
 	return v.identity(frontend) + anyBackend
 }
 
+// allowLostBackend lets the calls of the serving frontend fail until a time. It must still accept connections.
+func (u *users) allowLostBackend(serving values, until time.Time) {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	u.backendLostUntil = until
+	u.serving = serving.clone()
+}
+
+// hasLostBackend reports whether allowLostBackend explains an error. A call to the old address hangs for longer than the frontend's
+// preStop hook, so a replaced Pod can also close the connection without a response.
+func (u *users) hasLostBackend(target address, start time.Time, err error) bool {
+	called := u.serving.service(target.service)
+	if !start.Before(u.backendLostUntil) || called == nil || called.Role != frontend {
+		return false
+	}
+	return strings.Contains(err.Error(), "cannot call the backend") || errors.Is(err, io.EOF)
+}
+
 // expectInstallation lets the first version run. Nothing has to respond yet.
 func (u *users) expectInstallation(v values) { u.expect(v, values{Migration: noMigration}) }
 
@@ -183,7 +205,7 @@ func (u *users) judgeRequest(ctx context.Context, target address) {
 	defer u.mu.Unlock()
 	if err != nil {
 		from, isRequired := u.required[target]
-		if isRequired && start.After(from) && !u.isFailing {
+		if isRequired && start.After(from) && !u.isFailing && !u.hasLostBackend(target, start, err) {
 			u.report(finding{judge: lostRequests, object: target.String(), details: []string{start.Format(time.StampMilli), err.Error()}})
 		}
 		return
