@@ -26,13 +26,13 @@ const patienceOfCandidate = 30 * time.Second
 
 // AwaitsCallers reports whether a candidate with a revision label has to let the workloads in its color end, before it writes its templates.
 func AwaitsCallers(in *world.World, color v1alpha2.Color, label string) bool {
-	called, _ := calledBackends(in, color, true)
+	called, _ := CalledBackends(in, color, true)
 	return called.Any(func(d *world.Instance) bool { return d.RevisionHash != label })
 }
 
-// calledBackends returns the Deployments of a color that an earlier workload may still call. until is when the grace period of such a
+// CalledBackends returns the Deployments of a color that an earlier workload may still call. until is when the grace period of such a
 // caller ends, or zero.
-func calledBackends(in *world.World, color v1alpha2.Color, isCandidateWaiting bool) (called world.Environment, until time.Time) {
+func CalledBackends(in *world.World, color v1alpha2.Color, isCandidateWaiting bool) (called world.Environment, until time.Time) {
 	status := &in.Release.Status
 	for _, ending := range []*v1alpha2.RevisionStatus{status.RollbackRevision(), rolledBack(status)} {
 		if ending == nil || status.Active == nil || len(in.RevisionServicesOf(ending)) == 0 {

@@ -119,7 +119,7 @@ func Write(in *world.World, out *effect.Output, services traffic.Services, claim
 		have := observe(in, services, claim)
 		if claim.Role > Standby {
 			isOfCandidate := func(other Claim) bool { return other.Role == Candidate }
-			called, until := calledBackends(in, claim.Color, slices.ContainsFunc(claims, isOfCandidate))
+			called, until := CalledBackends(in, claim.Color, slices.ContainsFunc(claims, isOfCandidate))
 			have.Called = called
 			out.WakeBy(until)
 		}

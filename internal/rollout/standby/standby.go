@@ -55,13 +55,16 @@ func Claim(in *world.World, out *effect.Output, r promoted.Revisions, services t
 	isFailing := r.IsObserving() && r.Active.FailureTime != nil && !r.Active.Irreversible
 	mayHaveNoPods := !isFailing && !facts.RollbackIsRequested && !services.CanReach(claim.Color)
 	replacesPods := !facts.CandidateIsWaiting && mayReplacePods(in, r, services)
+	// With spec.revisionServices, a Pod with open connections still calls the previous backends, so their Pods terminate after it.
+	called, until := colors.CalledBackends(in, claim.Color, false)
+	claim.Until = until
 	claim.Replicas = map[v1alpha2.Slot]int32{}
 	for _, deployment := range claim.Deployments {
 		replicas := r.LimitIdleReplicas(r.Size(in)(deployment.Slot.Workload))
 		if mayHaveNoPods && r.IsHandedOver(in, deployment) { // The team's Service would reach them.
 			replicas = 0
 		}
-		if replacesPods && isTimeToMoveConnections(out, r, services, isBroken(r, facts, deployment)) {
+		if replacesPods && !called.Has(deployment.Slot) && isTimeToMoveConnections(out, r, services, isBroken(r, facts, deployment)) {
 			replicas += replaceNextPod(in, out, r, facts, deployment, replicas)
 		}
 		claim.Replicas[deployment.Slot] = replicas
