@@ -287,7 +287,12 @@ func reasonOfNewest(rel *v1alpha2.Release, state string) (string, error) {
 	if hasReachedState(st, state) {
 		return "", nil
 	}
-	return wording.OneLine(cmp.Or(st.WaitingFor, "the operator")), nil
+	reason := cmp.Or(st.WaitingFor, "the operator")
+	// These Pods may never get ready, and the pipeline's log is all that their author reads.
+	if len(st.Blockers) > 0 && st.Blockers[0].Reason == v1alpha2.BlockerPods && st.Blockers[0].Advice != "" {
+		reason += ". " + st.Blockers[0].Advice
+	}
+	return wording.OneLine(reason), nil
 }
 
 // hasReachedState reports whether the newest revision is in a state, or in a later state.
