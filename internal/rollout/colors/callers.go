@@ -19,10 +19,10 @@ import (
 //	is scaled to zero      keeps running
 //	its Pods have ended    is scaled to zero
 //
-// Only Pods from before the last switch can have clients. After an observation, the standby usually has none, and ends at once.
+// Only Pods from before the last switch can have clients. After an observation, the standby usually has none, and ends immediately.
 
-// patienceOfCandidate is how long a terminating caller can delay a candidate that needs its color. That may be a hotfix.
-const patienceOfCandidate = 30 * time.Second
+// urgentPatience is how long a terminating caller can delay a candidate, which may be a hotfix, or the end of an observation.
+const urgentPatience = 30 * time.Second
 
 // AwaitsCallers reports whether a candidate with a revision label has to let the workloads in its color end, before it writes its templates.
 func AwaitsCallers(in *world.World, color v1alpha2.Color, label string) bool {
@@ -32,7 +32,7 @@ func AwaitsCallers(in *world.World, color v1alpha2.Color, label string) bool {
 
 // CalledBackends returns the Deployments of a color that an earlier workload may still call. until is when the grace period of such a
 // caller ends, or zero.
-func CalledBackends(in *world.World, color v1alpha2.Color, isCandidateWaiting bool) (called world.Environment, until time.Time) {
+func CalledBackends(in *world.World, color v1alpha2.Color, isUrgent bool) (called world.Environment, until time.Time) {
 	status := &in.Release.Status
 	for _, ending := range []*v1alpha2.RevisionStatus{status.RollbackRevision(), rolledBack(status)} {
 		if ending == nil || status.Active == nil || len(in.RevisionServicesOf(ending)) == 0 {
@@ -48,7 +48,7 @@ func CalledBackends(in *world.World, color v1alpha2.Color, isCandidateWaiting bo
 				return pod.Ended || pod.ContentHash != ending.Label() || pod.CreationTime.After(endOfSwitch)
 			})
 			for _, pod := range hadTraffic {
-				if end := endOfCalls(pod, isCandidateWaiting); end.IsZero() || !in.HasPassed(end) {
+				if end := endOfCalls(pod, isUrgent); end.IsZero() || !in.HasPassed(end) {
 					hasCallers = true
 					until = deadlines.Earliest(until, end)
 				}
@@ -66,13 +66,13 @@ func rolledBack(status *v1alpha2.ReleaseStatus) *v1alpha2.RevisionStatus {
 }
 
 // endOfCalls returns until when the operator waits for a Pod. It is zero until the Pod is deleted. On a lost node, it never ends.
-func endOfCalls(pod world.Pod, isCandidateWaiting bool) time.Time {
+func endOfCalls(pod world.Pod, isUrgent bool) time.Time {
 	if !pod.Terminating {
 		return time.Time{}
 	}
 	grace := min(pod.GracePeriod, pod.DeclaredGracePeriod)
-	if isCandidateWaiting {
-		grace = min(grace, patienceOfCandidate)
+	if isUrgent {
+		grace = min(grace, urgentPatience)
 	}
 	return pod.DeletionTime.Add(grace)
 }

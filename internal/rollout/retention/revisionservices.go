@@ -30,7 +30,7 @@ func restoreRevisionServices(in *world.World, out *effect.Output, r promoted.Rev
 
 	for _, of := range revisions {
 		if in.ContentOf(&of) == nil {
-			continue // What it needs is unknown, so its Pods stay as they are.
+			continue // The operator cannot know its Services, so its Pods stay as they are.
 		}
 		needed := in.RevisionServicesOf(&of)
 		out.EnsureRevisionServices(needed)

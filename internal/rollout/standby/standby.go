@@ -56,7 +56,7 @@ func Claim(in *world.World, out *effect.Output, r promoted.Revisions, services t
 	mayHaveNoPods := !isFailing && !facts.RollbackIsRequested && !services.CanReach(claim.Color)
 	replacesPods := !facts.CandidateIsWaiting && mayReplacePods(in, r, services)
 	// With spec.revisionServices, a Pod with open connections still calls the previous backends, so their Pods terminate after it.
-	called, until := colors.CalledBackends(in, claim.Color, false)
+	called, until := colors.CalledBackends(in, claim.Color, observedTimeIsComplete(r.Active))
 	claim.Until = until
 	claim.Replicas = map[v1alpha2.Slot]int32{}
 	for _, deployment := range claim.Deployments {
