@@ -205,6 +205,36 @@ func TestRevisionServicesEndWithTheApplication(t *testing.T) {
 	s.awaitNothing(t, "releases", "services", "deployments", "pods")
 }
 
+// A Pod can outlive its Deployment and its Services. Any user can then give the address of its backend to other Pods.
+func TestARollbackSelectsNoPodWithALostAddress(t *testing.T) {
+	sharedPool.join(t)
+	s := openWholeChart(t)
+	s.ship(t, "v1", pairOf("", ownServices))
+	backend := s.serviceBehind(t, &s.frontends(t)[0].Spec, "api")
+	leftover := s.frontends(t)[0]
+	s.ship(t, "v2", pairOf("", ownServices))
+
+	const finalizer = `{"metadata":{"finalizers":["example.com/keep"]}}`
+	replicaSet := leftover.OwnerReferences[0].Name
+	s.cluster.Kubectl(t, "dev", "patch", "replicaset", replicaSet, "-n", s.Namespace, "--type=merge", "-p", finalizer)
+	s.cluster.Kubectl(t, "dev", "patch", "service", backend, "-n", s.Namespace, "--type=merge", "-p", finalizer)
+	framework.Must(t, s.admin.resource("releases", s.Namespace).Delete(framework.Context(), "shop", metav1.DeleteOptions{}))
+	s.awaitNothing(t, "releases")
+	collector := s.asAccount(t, "kube-system", "generic-garbage-collector")
+	framework.Must(t, client.IgnoreNotFound(collector.resource("services", s.Namespace).Delete(framework.Context(), backend, metav1.DeleteOptions{})))
+
+	s.deploy(t, "v2", pairOf("", ownServices))
+	s.AwaitStable(t)
+	s.rollBack(t)
+	t.Run("sec/1013 the Pod has ended before the switch", func(t *testing.T) {
+		if slices.ContainsFunc(s.frontends(t), func(pod corev1.Pod) bool { return pod.UID == leftover.UID }) {
+			t.Errorf("Pod %s still runs", leftover.Name)
+		}
+		s.awaitCalls(t, "v1>api:v1 v2>api:v2")
+	})
+	s.cluster.Kubectl(t, "dev", "patch", "replicaset", replicaSet, "-n", s.Namespace, "--type=merge", "-p", `{"metadata":{"finalizers":null}}`)
+}
+
 func TestARestoreGivesThePodsTheNewAddresses(t *testing.T) {
 	sharedPool.join(t)
 	s := openWholeChart(t)
@@ -214,6 +244,7 @@ func TestARestoreGivesThePodsTheNewAddresses(t *testing.T) {
 	restored := wholeChart{&helmShop{shop: emptyShop(t)}}
 	restored.restore(t, backup, false)
 	digest := restored.awaitRestored(t)
+	wantsOutput(t, framework.Describe(restored.Release(t)), true, []string{"calls between the workloads fail"})
 	restored.Annotate(t, "velero", v1alpha2.RestoreAnnotation, digest)
 	restored.AwaitActive(t, digest)
 	restored.awaitCalls(t, "v1>api:v1")

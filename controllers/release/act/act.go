@@ -104,7 +104,7 @@ func isIndependent(action effect.Action) bool {
 	case effect.AlignSelector, effect.DisownFields, effect.StoreRevision, effect.RestoreOriginal, effect.Scale, effect.Restart,
 		effect.RotateSecret, effect.ApplyInPlace, effect.ShowPods, effect.RunOnce, effect.NarrowBudget, effect.InheritMetadata,
 		effect.EndDeferral, effect.TerminatePod, effect.UnroutePod, effect.TakeBackService, effect.ChangeNodePorts, effect.SetPodRole,
-		effect.CreatePinJob, effect.DeleteStaleSlice, effect.ApplyRevisionService, effect.SetHostAliases:
+		effect.CreatePinJob, effect.DeleteStaleSlice, effect.ApplyRevisionService, effect.FinishDeletion, effect.SetHostAliases:
 		return true
 	}
 	return false
@@ -161,6 +161,8 @@ func (a *Actor) doAction(ctx context.Context, rel *v1alpha2.Release, action effe
 		return a.restartDeployment(ctx, rel, action)
 	case effect.ApplyRevisionService:
 		return a.applyRevisionService(ctx, rel, action)
+	case effect.FinishDeletion:
+		return a.finishDeletion(ctx, rel, action)
 	case effect.SetHostAliases:
 		return a.setHostAliases(ctx, rel, action)
 	case effect.RoutePreview:

@@ -81,6 +81,11 @@ func (a *Actor) explainExistingService(ctx context.Context, rel *v1alpha2.Releas
 	return apierrors.NewForbidden(corev1.Resource("services"), s.Name, errors.New("another Service has this name, so delete that Service"))
 }
 
+func (a *Actor) finishDeletion(ctx context.Context, rel *v1alpha2.Release, d effect.FinishDeletion) error {
+	patch := merge{"metadata": map[string]any{"uid": d.UID, "finalizers": nil}}
+	return client.IgnoreNotFound(a.patch(ctx, blankObject(rel, d.Ref), patch, direct))
+}
+
 func (a *Actor) setHostAliases(ctx context.Context, rel *v1alpha2.Release, s effect.SetHostAliases) error {
 	return a.replacePods(ctx, rel, s.Slot, s.Generation, func(template *corev1.PodTemplateSpec) {
 		hostaliases.Set(template, s.Aliases)

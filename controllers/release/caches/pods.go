@@ -18,6 +18,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha2"
 	"github.com/countersign/countersign/internal/revision/configcopy"
+	"github.com/countersign/countersign/internal/revision/hostaliases"
 	"github.com/countersign/countersign/internal/revision/imageref"
 	"github.com/countersign/countersign/internal/workload/application"
 )
@@ -61,7 +62,10 @@ func TrimPod(p *corev1.Pod) {
 	// Drop the fields.
 	trimMetadata(p)
 	p.OwnerReferences = owners
-	p.Spec = corev1.PodSpec{TerminationGracePeriodSeconds: p.Spec.TerminationGracePeriodSeconds}
+	p.Spec = corev1.PodSpec{
+		TerminationGracePeriodSeconds: p.Spec.TerminationGracePeriodSeconds,
+		HostAliases:                   hostaliases.Outline(p.Spec.HostAliases),
+	}
 	p.Status = corev1.PodStatus{Phase: p.Status.Phase, PodIP: p.Status.PodIP, StartTime: started}
 	for _, c := range conditions {
 		if c.Type == corev1.PodReady {

@@ -21,6 +21,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha2"
 	"github.com/countersign/countersign/controllers/release/caches"
+	"github.com/countersign/countersign/internal/revision/hostaliases"
 	"github.com/countersign/countersign/internal/rollout/world"
 	"github.com/countersign/countersign/internal/server/paging"
 	"github.com/countersign/countersign/internal/workload/restart"
@@ -162,6 +163,7 @@ func podOf(object *corev1.Pod) world.Pod {
 		IsRoutable:   object.Labels[v1alpha2.RoutableLabel] != "",
 		Role:         object.Labels[v1alpha2.RoleLabel],
 		Mesh:         caches.Mesh(object),
+		HostAliases:  hostaliases.Outline(object.Spec.HostAliases),
 	}
 	pod.UncopiedConfig = caches.UncopiedConfig(object)
 	if pod.Terminating {

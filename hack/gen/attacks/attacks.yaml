@@ -621,6 +621,11 @@ rules:
     attack: hides a hostAlias from the approvers among those of the operator
     outcome: the digest leaves out only the entries that the operator has listed
     defense: internal/revision/hostaliases
+  - id: sec/1013
+    attacker: pipeline
+    attack: keeps a previous Pod while the Release is deleted, takes the address of its backend, and rolls back after the return
+    outcome: a Pod with other addresses than its Deployment is outdated, so the operator deletes it before the switch
+    defense: internal/rollout
   - id: sec/994
     attacker: author
     attack: scales one workload to zero during the observation, so that its required check never runs

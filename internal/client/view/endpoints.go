@@ -17,7 +17,6 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha2"
 	"github.com/countersign/countersign/internal/revision"
-	"github.com/countersign/countersign/internal/revision/hostaliases"
 	"github.com/countersign/countersign/internal/revision/imageref"
 	"github.com/countersign/countersign/internal/rollout/world"
 	"github.com/countersign/countersign/internal/text/wording"
@@ -79,7 +78,6 @@ func (e *Endpoints) revisionServices() []world.RevisionService {
 
 // inspectAliases returns the first way in which a call between the active Pods can leave their revision, or nil.
 func (e *Endpoints) inspectAliases() *EndpointProblem {
-	var addresses []string
 	for _, needed := range e.revisionServices() {
 		svc, isRead := e.Services[needed.Name]
 		if !isRead {
@@ -89,19 +87,35 @@ func (e *Endpoints) inspectAliases() *EndpointProblem {
 			problem := fmt.Sprintf("Service %s, by which the active Pods call %s, was modified or deleted", needed.Name, needed.Listed)
 			return &EndpointProblem{StateFail, problem, "release " + e.Release.Name}
 		}
-		addresses = append(addresses, svc.Spec.ClusterIPs...)
-	}
-
-	for _, pod := range e.Pods {
-		isActive := len(addresses) > 0 && pod.Labels[v1alpha2.RevisionLabel] == e.Release.Status.Active.Label()
-		for _, alias := range hostaliases.Added(corev1.PodTemplateSpec{ObjectMeta: pod.ObjectMeta, Spec: pod.Spec}) {
-			if isActive && !slices.Contains(addresses, alias.IP) {
-				problem := fmt.Sprintf("Pod %s calls %s, which is not the address of a Service of its revision", pod.Name, alias.IP)
+		for i := range e.Pods {
+			pod := &e.Pods[i]
+			if address := e.unapprovedAddress(pod, needed.Listed, svc); address != "" {
+				problem := fmt.Sprintf("Pod %s calls %s at %s, which is no Service of its revision", pod.Name, needed.Listed, address)
 				return &EndpointProblem{StateFail, problem, "pod " + pod.Name}
 			}
 		}
 	}
 	return nil
+}
+
+// unapprovedAddress returns the alias of an active Pod for a listed Service, unless that is its revision Service or an entry of its
+// approved template. It reads only the Pod's spec, because users can change the annotation that lists the operator's entries.
+func (e *Endpoints) unapprovedAddress(pod *corev1.Pod, listed string, own *corev1.Service) string {
+	active := e.Release.Status.Active
+	workload := e.Revisions[active.Digest].Workload(pod.Labels[v1alpha2.WorkloadLabel])
+	if workload == nil || pod.Labels[v1alpha2.RevisionLabel] != active.Label() {
+		return ""
+	}
+	namesService := func(hostname string) bool { return hostname == listed || hostname == listed+"."+pod.Namespace+".svc" }
+	for _, alias := range pod.Spec.HostAliases {
+		isApproved := slices.ContainsFunc(workload.Template.Spec.HostAliases, func(written corev1.HostAlias) bool {
+			return written.IP == alias.IP
+		})
+		if slices.ContainsFunc(alias.Hostnames, namesService) && !isApproved && !slices.Contains(own.Spec.ClusterIPs, alias.IP) {
+			return alias.IP
+		}
+	}
+	return ""
 }
 
 // Problems returns what is wrong with the Services that have been read.

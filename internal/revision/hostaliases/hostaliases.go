@@ -20,6 +20,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/equality"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/util/validation"
 
 	"github.com/countersign/countersign/api/v1alpha2"
 	"github.com/countersign/countersign/internal/text/jsonsize"
@@ -100,6 +101,29 @@ func Without(template corev1.PodTemplateSpec) corev1.PodTemplateSpec {
 func AreCurrent(template corev1.PodTemplateSpec, aliases []corev1.HostAlias) bool {
 	own := Without(template).Spec
 	return equality.Semantic.DeepEqual(Added(template), withoutOwnHostnames(aliases, &own))
+}
+
+// maxAdded is the largest number of the operator's entries: 32 Services, each with an IPv4 and an IPv6 address. They end the list.
+const maxAdded = 64
+
+// Outline returns the address and the first hostname of a Pod's last entries, which is all that Conflicts needs.
+func Outline(aliases []corev1.HostAlias) (outline []corev1.HostAlias) {
+	for _, alias := range aliases[max(0, len(aliases)-maxAdded):] {
+		if len(alias.Hostnames) > 0 && len(alias.IP)+len(alias.Hostnames[0]) <= validation.DNS1123SubdomainMaxLength {
+			outline = append(outline, corev1.HostAlias{IP: alias.IP, Hostnames: []string{alias.Hostnames[0]}})
+		}
+	}
+	return outline
+}
+
+// Conflicts reports whether the Outline of a Pod has another address for a name than the operator's entries in a template. It ignores
+// entries that admission has added to the Pod or removed from it, because a new Pod would be no different.
+func Conflicts(ofPod, added []corev1.HostAlias) bool {
+	return slices.ContainsFunc(added, func(wanted corev1.HostAlias) bool {
+		hasName := func(alias corev1.HostAlias) bool { return slices.Contains(wanted.Hostnames, alias.Hostnames[0]) }
+		isWanted := func(alias corev1.HostAlias) bool { return hasName(alias) && alias.IP == wanted.IP }
+		return slices.ContainsFunc(ofPod, hasName) && !slices.ContainsFunc(ofPod, isWanted)
+	})
 }
 
 func contains(aliases []corev1.HostAlias, alias corev1.HostAlias) bool {

@@ -57,6 +57,24 @@ func TestANewAddressChangesNoHash(t *testing.T) {
 	}
 }
 
+func TestOnlyAnotherAddressConflicts(t *testing.T) {
+	for name, c := range map[string]struct {
+		ofPod []corev1.HostAlias
+		want  bool
+	}{
+		"the same address":                       {apiAt("10.96.0.7"), false},
+		"sec/1013 the address of a lost Service": {apiAt("10.96.0.8"), true},
+		"admission has removed the entries":      {nil, false},
+		"admission has added an entry":           {append(apiAt("192.0.2.1"), apiAt("10.96.0.7")...), false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			if got := hostaliases.Conflicts(hostaliases.Outline(c.ofPod), apiAt("10.96.0.7")); got != c.want {
+				t.Errorf("got %t", got)
+			}
+		})
+	}
+}
+
 func TestOwnHostnamesWin(t *testing.T) {
 	template := blueTemplate(corev1.HostAlias{IP: "192.0.2.1", Hostnames: []string{"api.shop", "api.shop.svc"}})
 	template.Spec.Hostname = "api"

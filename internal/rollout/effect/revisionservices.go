@@ -26,6 +26,9 @@ type ApplyRevisionService struct {
 	IPFamilies []corev1.IPFamily
 }
 
+// FinishDeletion removes the finalizers of a terminating revision Service, because a rollback may need its name.
+type FinishDeletion struct{ Ref }
+
 // SetHostAliases gives a Deployment the addresses of its revision Services, which replaces its Pods.
 type SetHostAliases struct {
 	Slot       v1alpha2.Slot
@@ -51,8 +54,7 @@ func (o *Output) ensureRevisionService(needed world.RevisionService) {
 		o.Do(write)
 		return
 	case stored.Terminating:
-		o.Alarm(v1alpha2.ReasonNameTaken, "Service %s is being deleted, but a revision needs it", stored.Name).
-			Advise("Remove its finalizers: kubectl edit service %s -n %s", stored.Name, o.in.Release.Namespace)
+		o.Do(FinishDeletion{Ref: Ref{Kind: Service, Name: stored.Name, UID: stored.UID}})
 		return
 	case len(stored.Addresses) == 0:
 		o.Delete(Service, stored.Name, stored.UID, "a revision Service needs a cluster IP")

@@ -36,6 +36,8 @@ func (ApplyRevisionService) Why() string {
 	return "the Pods of a revision call each other through this Service"
 }
 
+func (FinishDeletion) Why() string { return "a revision needs the name of this terminating Service" }
+
 func (SetHostAliases) Why() string {
 	return "the revision Services of this Deployment have new addresses"
 }

@@ -135,6 +135,9 @@ func WhyNotReady(in *world.World, target *v1alpha2.RevisionStatus, isExempt func
 	if pod := environment.Lookalike(); pod != nil {
 		return "shares its labels with Pod " + pod.Name + ", which runs other content"
 	}
+	if deployment := environment.Find(in.HasLostAddress); deployment != nil {
+		return "has the address of a deleted Service in Deployment " + deployment.Name
+	}
 	unready := environment.Find(func(d *world.Instance) bool {
 		return !hasReadyPod(target, d) && !in.WantsNoPods(d.Slot.Workload) && !isExempt(d)
 	})

@@ -17,6 +17,7 @@ import (
 	"github.com/countersign/countersign/api/v1alpha2"
 	"github.com/countersign/countersign/internal/revision"
 	"github.com/countersign/countersign/internal/revision/digest"
+	"github.com/countersign/countersign/internal/revision/hostaliases"
 	"github.com/countersign/countersign/internal/rollout/effect"
 	"github.com/countersign/countersign/internal/rollout/text"
 	"github.com/countersign/countersign/internal/rollout/world"
@@ -94,6 +95,9 @@ func reportPending(
 				deployment.Name, status.Image)
 		if missing := in.Restore.Missing; missing.Name != "" {
 			pending.Advise("%s %s is missing, so new Pods cannot start", missing.Kind, missing.Name)
+		}
+		if len(hostaliases.Added(deployment.Template)) > 0 {
+			pending.Advise("Until then, calls between the workloads fail, because their Services have new addresses")
 		}
 		pending.Advise("If these objects come from your backup, run: %s", in.PluginCommand("restore"))
 	}

@@ -258,7 +258,7 @@ func (u *Planner) deleteOutdatedPod(deployment *world.Instance) {
 	}
 	u.out.Delete(effect.Pod, pod.Name, pod.UID, "this Pod does not run the content of its Deployment")
 	u.out.RecordWarningEvent(effect.EventPodDeleted, fmt.Sprintf(
-		"Pod %s did not run the revision and the images of Deployment %s. The operator deletes it", pod.Name, deployment.Name))
+		"Pod %s did not match the template of Deployment %s. The operator deletes it", pod.Name, deployment.Name))
 }
 
 // runningRevisions returns the active and the previous revision, as far as they exist.

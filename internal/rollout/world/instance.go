@@ -13,6 +13,7 @@ import (
 	"github.com/countersign/countersign/api/v1alpha2"
 	"github.com/countersign/countersign/internal/revision"
 	"github.com/countersign/countersign/internal/revision/digest"
+	"github.com/countersign/countersign/internal/revision/hostaliases"
 	"github.com/countersign/countersign/internal/revision/imageref"
 	"github.com/countersign/countersign/internal/revision/resolved"
 	"github.com/countersign/countersign/internal/workload/restart"
@@ -109,6 +110,8 @@ type Pod struct {
 	Faults []Fault
 	// IsRoutable is true if it has v1alpha2.RoutableLabel.
 	IsRoutable bool
+	// HostAliases is the hostaliases.Outline of those in its spec.
+	HostAliases []corev1.HostAlias
 	// Mesh names the service mesh that handles its traffic, or is empty.
 	Mesh string
 	// Role is the value of its v1alpha2.RoleLabel.
@@ -213,14 +216,16 @@ func (d *Instance) OutdatedPod(some func(Pod) bool) *Pod {
 	return Find(d.OutdatedPods(), func(pod *Pod) bool { return some(*pod) })
 }
 
-// OutdatedPods are the Pods that do not run the revision and the images of the workload. A first Pod that
+// OutdatedPods are the Pods that do not have the revision, the images and the aliases of the workload. A first Pod that
 // terminates runs them: the images of the workload are those that it started with.
 func (d *Instance) OutdatedPods() (outdated []Pod) {
 	pinned := d.PinnedImages()
+	aliases := hostaliases.Added(d.Template)
 	for _, pod := range d.Pods {
 		isEndingFirstPod := pod.Terminating && pod.RevisionHash == d.RevisionHash+v1alpha2.FirstPodSuffix
 		hasRevision := pod.RevisionHash == d.RevisionHash || isEndingFirstPod
-		if !hasRevision || runsOtherImage(pod, pinned) {
+		callsOtherServices := !isEndingFirstPod && hostaliases.Conflicts(pod.HostAliases, aliases)
+		if !hasRevision || runsOtherImage(pod, pinned) || callsOtherServices {
 			outdated = append(outdated, pod)
 		}
 	}

@@ -157,6 +157,16 @@ const differencesPage = "docs/reference/known-differences.md"
 
 var writePage = flag.Bool("write", false, "write "+differencesPage+" from the list of known differences")
 
+// restoreDifference excuses no finding, because this suite restores no backup. The integration tests do.
+const restoreDifference = `
+## Restores with revision Services
+
+A restore gives each Service a new address, and the restored Pods still have the old ones. The calls between their workloads fail until the restore is confirmed.
+
+- **Status:** the Release is stalled, with ` + "`calls between the workloads fail`" + `.
+- **Workaround:** [Confirm the restore](../operations/recovery.md#restore-from-a-backup). The operator then replaces the Pods.
+`
+
 func formatDifferences() string {
 	var page strings.Builder
 	page.WriteString(`# Known differences
@@ -177,6 +187,7 @@ This page lists the exceptions, where Kubernetes, Helm or kubectl leaves no othe
 		}
 		fmt.Fprintf(&page, "- **Workaround:** %s\n", d.workaround)
 	}
+	page.WriteString(restoreDifference)
 	return page.String()
 }
 
