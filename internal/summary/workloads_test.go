@@ -49,13 +49,13 @@ func TestANewStrategyIsOneChange(t *testing.T) {
 }
 
 func TestSeveralChangedServingWorkloadsMustBeCompatible(t *testing.T) {
-	for changed, want := range map[string]bool{"": false, "shop": false, "shop mail": false, "shop api": true} {
+	for changed, want := range map[string]bool{"": false, "shop": false, "shop mail": false, "api": true, "shop api": true} {
 		after := routed("web=shop api=api")
 		for name := range strings.FieldsSeq(changed) {
 			after.Workload(name).Template.Spec.Hostname = "new"
 		}
 		warns := func(a Answer) bool {
-			return strings.HasPrefix(a.Text, "It changes the workloads shop, api.") && strings.Contains(a.Text, "must be compatible")
+			return strings.Contains(a.Text, "call the active version of api.") && strings.Contains(a.Text, "must be compatible")
 		}
 		answers := Of(routed("web=shop api=api"), after, nil, Facts{}).Answers
 		hasAnswer := slices.ContainsFunc(answers, func(a Answer) bool { return a.Question == "Compatibility" })

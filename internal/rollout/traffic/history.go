@@ -6,7 +6,6 @@ package traffic
 import (
 	"cmp"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha2"
@@ -51,11 +50,7 @@ func (t *Services) newHistoryEntry(sw *v1alpha2.SwitchStatus) v1alpha2.HistoryEn
 		Time:           t.in.Timestamp(),
 	}
 	if content := t.in.ContentOf(&sw.To); content != nil && len(content.Workloads) > 0 {
-		workload := &content.Workloads[0]
-		if upgraded, _, namesWorkload := strings.Cut(sw.To.Version, " "); namesWorkload {
-			workload = cmp.Or(content.Workload(upgraded), workload)
-		}
-		if containers := content.Render(workload).Pod().Spec.Containers; len(containers) > 0 {
+		if containers := content.Render(&content.Workloads[0]).Pod().Spec.Containers; len(containers) > 0 {
 			entry.Image = text.Clip(containers[0].Image, 512)
 		}
 	}
