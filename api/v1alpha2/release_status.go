@@ -1217,6 +1217,8 @@ type HistoryEntry struct {
 	Image string `json:"image,omitempty"`
 	// revisionNumber is the number of the revision.
 	RevisionNumber int64 `json:"revisionNumber,omitempty" status:"internal"`
+	// version is the version of that revision.
+	Version string `json:"version,omitempty" status:"internal"`
 	// cause is the beginning of the author's reason for a promoted revision. Unset if there was none.
 	Cause string `json:"cause,omitempty" status:"internal"`
 	// authors names the first authors of a promoted revision. Unset for other switches.

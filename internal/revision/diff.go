@@ -242,7 +242,11 @@ func (r *Revision) splitIntoSections(data ConfigMaps) (ids []sectionID, fieldsBy
 		addSection(SectionJob, job.Name, r.jobFields(&job))
 	}
 	for _, service := range r.Services {
-		addSection(SectionService, service.Name, fieldsExcept(service, "name", "portsHash"))
+		fields := fieldsExcept(service, "name", "portsHash")
+		if slices.Contains(r.AliasedServices, service.Name) {
+			fields["revisionService"] = true
+		}
+		addSection(SectionService, service.Name, fields)
 	}
 	if r.Spec.Checks != nil {
 		addSection(SectionChecks, "", fieldsExcept(r.Spec.Checks))
@@ -322,6 +326,9 @@ func (r *Revision) remainingFields() map[string]any {
 		"adopted", "workloads", "images", "services", "removedServices", "nodePortChanges", "config", "secretKeys", "hooks")
 	fields = inlineField(fields, "spec")
 	fields["checks"] = nil
+	fields["aliasedServices"] = slices.DeleteFunc(slices.Clone(r.AliasedServices), func(name string) bool {
+		return slices.ContainsFunc(r.Services, func(service Service) bool { return service.Name == name })
+	})
 
 	// Each pre-promotion Job has its own section, but the order of the Jobs matters too.
 	var jobNames []string

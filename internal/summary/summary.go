@@ -66,6 +66,10 @@ type Facts struct {
 	Checks []v1alpha2.CheckStatus
 	// Untested says why the Pods have not passed all their tests. It is empty if they have.
 	Untested string
+	// Version is the name of the revision in the status, or empty.
+	Version string
+	// Adopts is true if the application already runs without Countersign.
+	Adopts bool
 	// HasEarlierRevision is true unless this is the first revision. The content of the earlier revision can be missing.
 	HasEarlierRevision bool
 	// RequiredObjects is status.requiredObjects.
@@ -80,7 +84,7 @@ type Facts struct {
 
 // Of summarizes a revision. before is nil for the first one. changes is the result of Compare.
 func Of(before, after *revision.Revision, changes []Change, facts Facts) Summary {
-	s := OfContent(before, after, changes)
+	s := ofContent(before, after, changes, facts)
 	if before == nil && facts.HasEarlierRevision {
 		s.Warnings = slices.Insert(s.Warnings, 0, "The earlier revision is not available, so everything appears as new")
 	}
@@ -99,7 +103,7 @@ func Of(before, after *revision.Revision, changes []Change, facts Facts) Summary
 	s.Answers = append(s.Answers,
 		Answer{"Reason", facts.describeReason()},
 		Answer{"Authors", facts.describeAuthors()},
-		Answer{"Tests", facts.describeTests() + describeUntestedWorkloads(after)},
+		Answer{"Tests", facts.describeTests() + describeUntestedWorkloads(before, after)},
 		Answer{"Reversible", undo},
 	)
 	if compatibility := describeCompatibility(cmp.Or(before, after.AdoptedAndRunning()), after); compatibility != "" {
@@ -131,12 +135,20 @@ func DescribeMissingObject(object v1alpha2.RequiredObject) string {
 
 // OfContent is like Of, for a revision about which nothing else is known. It answers only what changes.
 func OfContent(before, after *revision.Revision, changes []Change) Summary {
+	return ofContent(before, after, changes, Facts{})
+}
+
+func ofContent(before, after *revision.Revision, changes []Change, facts Facts) Summary {
 	answers := []Answer{{"Changes", countChanges(changes)}}
-	if unchanged := describeUnchangedWorkloads(cmp.Or(before, after.AdoptedAndRunning()), after); unchanged != "" {
-		answers = append(answers, Answer{"Also replaced", unchanged})
+	replaced := describeUnchangedWorkloads(before, after)
+	if facts.Adopts || (before == nil && after.Adopted != nil) {
+		replaced = "All Pods that run now"
+	}
+	if replaced != "" {
+		answers = append(answers, Answer{"Also replaced", replaced + ". Their data outside persistent volumes is lost"})
 	}
 	return Summary{
-		Title:    titleOf(cmp.Or(before, after.Adopted), after),
+		Title:    titleOf(cmp.Or(before, after.Adopted), after, facts.Version),
 		Warnings: findWarnings(before, after),
 		Answers:  answers,
 		Changes:  changes,
@@ -144,7 +156,7 @@ func OfContent(before, after *revision.Revision, changes []Change) Summary {
 	}
 }
 
-// describeUnchangedWorkloads names the blue/green workloads whose Pods only a promotion of this kind replaces, unlike plain Kubernetes.
+// describeUnchangedWorkloads names the blue/green workloads whose Pods the promotion replaces, although plain Kubernetes would not.
 func describeUnchangedWorkloads(before, after *revision.Revision) string {
 	var unchanged []string
 	for _, workload := range after.Workloads {
@@ -155,7 +167,7 @@ func describeUnchangedWorkloads(before, after *revision.Revision) string {
 	if len(unchanged) == 0 {
 		return ""
 	}
-	return "The Pods of " + wording.Few(unchanged, 4*maxNames) + ", although they do not change. Their memory and emptyDir volumes are lost"
+	return "The Pods of " + wording.Few(unchanged, 4*maxNames) + ", although they do not change"
 }
 
 func describeLeftOut(changes []Change) string {
@@ -166,13 +178,13 @@ func describeLeftOut(changes []Change) string {
 	return "The short list does not show " + wording.Plural(count, "change") + " in full"
 }
 
-func titleOf(before, after *revision.Revision) string {
+func titleOf(before, after *revision.Revision, versionInStatus string) string {
 	version := NameVersion(after.Version(), after.Number)
 	switch upgrade := after.UpgradeFrom(before); {
 	case before == nil:
 		return after.Name + " " + version
 	case upgrade == nil:
-		return fmt.Sprintf("%s %s, with changes", after.Name, version)
+		return fmt.Sprintf("%s %s, with changes", after.Name, NameVersion(cmp.Or(versionInStatus, after.Version()), after.Number))
 	case upgrade.Name != "":
 		return fmt.Sprintf("%s: %s %s → %s",
 			after.Name, upgrade.Name, NameVersion(upgrade.From, before.Number), NameVersion(upgrade.To, after.Number))
@@ -209,6 +221,8 @@ func FactsOf(status *v1alpha2.ReleaseStatus) Facts {
 		Authors:    slices.Clone(candidate.Authors),
 		Decision:   describeVotes(status),
 
+		Version:            candidate.Version,
+		Adopts:             status.Active == nil && status.AdoptedDigest != "",
 		HasEarlierRevision: status.Active != nil,
 		RequiredObjects:    status.RequiredObjects,
 		UnmanagedWorkloads: status.UnmanagedWorkloads,
@@ -350,46 +364,55 @@ func (f Facts) describeTests() string {
 	return "Nothing yet. " + f.Untested
 }
 
-// describeUntestedWorkloads is a further sentence about the in-place workloads behind a Service, or empty.
-func describeUntestedWorkloads(r *revision.Revision) string {
+// describeUntestedWorkloads has further sentences about the in-place workloads, or is empty. before can be nil.
+func describeUntestedWorkloads(before, after *revision.Revision) (sentences string) {
 	var untested []string
-	routes := r.Routes()
-	for _, workload := range r.InPlace() {
-		if v1alpha2.ServesTraffic(routes, workload.Name) {
+	changes := map[v1alpha2.Strategy]bool{}
+	routes := after.Routes()
+	for _, workload := range after.Workloads {
+		changes[workload.Strategy] = changes[workload.Strategy] || changesPods(before, after, &workload)
+		if workload.Strategy == v1alpha2.InPlace && v1alpha2.ServesTraffic(routes, workload.Name) {
 			untested = append(untested, workload.Name)
 		}
 	}
-	if len(untested) == 0 {
-		return ""
+	if changesBlueGreen, hasBlueGreen := changes[v1alpha2.BlueGreen]; hasBlueGreen && !changesBlueGreen && changes[v1alpha2.InPlace] {
+		sentences = ". No changed workload has run yet"
 	}
-	return ". Requests also go to " + nameFew("in-place workload", untested) + ", which nothing tests before the switch"
+	if len(untested) > 0 {
+		sentences += ". Requests also go to " + nameFew("in-place workload", untested) + ", which nothing tests before the switch"
+	}
+	return sentences
 }
 
-// describeCompatibility is empty unless several serving workloads change, so that a new version of one can call an old version of another.
+// describeCompatibility is empty unless a serving workload changes that another one may call. The first workload is the entry point.
 func describeCompatibility(before, after *revision.Revision) string {
-	if before == nil {
+	if before == nil || len(after.Workloads) == 0 {
 		return ""
 	}
-	var changed []string
-	routes := after.Routes()
-	for _, workload := range after.Workloads {
-		if v1alpha2.ServesTraffic(routes, workload.Name) && changesPods(before, after, &workload) {
-			changed = append(changed, workload.Name)
+	var aliased, crossing []string
+	for _, workload := range after.Workloads[1:] {
+		crossesRevisions := func(service revision.Service) bool {
+			return service.Workload == workload.Name && !slices.Contains(after.AliasedServices, service.Name)
+		}
+		switch {
+		case !v1alpha2.ServesTraffic(after.Routes(), workload.Name) || !changesPods(before, after, &workload):
+		case slices.ContainsFunc(after.Services, crossesRevisions):
+			crossing = append(crossing, workload.Name)
+		default:
+			aliased = append(aliased, workload.Name)
 		}
 	}
-	if len(changed) < 2 {
-		return ""
+
+	var sentences []string
+	if len(aliased) > 0 {
+		sentences = append(sentences, "Blue/green Pods reach their own version of "+wording.Few(aliased, maxNames)+
+			", unless they bypass /etc/hosts")
 	}
-	crossesRevisions := func(service revision.Service) bool {
-		return slices.Contains(changed, service.Workload) && !slices.Contains(after.AliasedServices, service.Name)
+	if len(crossing) > 0 {
+		sentences = append(sentences, "The preview and its checks call the active version of "+wording.Few(crossing, maxNames),
+			"Adjacent versions must be compatible, as in a rolling update")
 	}
-	if !slices.ContainsFunc(after.Services, crossesRevisions) {
-		return "It changes " + nameFew("workload", changed) + ". Blue/green Pods resolve the usual Service names to their own revision. " +
-			"Other callers, and those that bypass /etc/hosts, reach the active revision"
-	}
-	return "It changes " + nameFew("workload", changed) + ". " +
-		"Candidates reach the active revision through the usual Service names, and open connections take time to move. " +
-		"So adjacent versions must be compatible, as in a rolling update"
+	return strings.Join(sentences, ". ")
 }
 
 // nameFew returns, for example, "the checks smoke, load".

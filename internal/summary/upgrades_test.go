@@ -55,6 +55,26 @@ func TestAVersionIsNamedAfterWhatChanged(t *testing.T) {
 	}
 }
 
+func TestApproversLearnWhatTheTestsHaveNotReached(t *testing.T) {
+	after := pair("v1", "v2", "v1")
+	if got := answerTo(Of(pair("v1", "v1", "v1"), after, nil, Facts{}), "Compatibility"); !strings.Contains(got, "active version of api") {
+		t.Errorf("for a new backend, the summary says %q", got)
+	}
+	if got := answerTo(Of(pair("v1", "v1", "v1"), pair("v2", "v1", "v1"), nil, Facts{}), "Compatibility"); got != "" {
+		t.Errorf("for a new frontend, the summary says %q", got)
+	}
+	after.Workloads[1].Strategy = v1alpha2.InPlace
+	if got := answerTo(Of(pair("v1", "v1", "v1"), after, nil, Facts{}), "Tests"); !strings.Contains(got, "No changed workload has run yet") {
+		t.Errorf("for an in-place backend, the summary says %q", got)
+	}
+}
+
+func TestAnAdoptionReplacesAllPods(t *testing.T) {
+	if got := answerTo(Of(nil, pair("v1", "v1", "v1"), nil, Facts{Adopts: true}), "Also replaced"); !strings.HasPrefix(got, "All Pods") {
+		t.Errorf("the summary says %q", got)
+	}
+}
+
 func TestApproversArePromisedOnlyWhatAliasesDo(t *testing.T) {
 	for says, aliased := range map[string][]string{"bypass /etc/hosts": {"web", "api"}, "must be compatible": {"web"}} {
 		after := pair("v2", "v2", "v1")

@@ -112,13 +112,14 @@ func (h History) Describe(e v1alpha2.HistoryEntry) string {
 
 // nameVersion calls a version as summary.VersionsOf does.
 func (h History) nameVersion(e v1alpha2.HistoryEntry) string {
-	tag := imageref.Parse(e.Image).Tag
+	versionOf := func(e v1alpha2.HistoryEntry) string { return cmp.Or(e.Version, imageref.Parse(e.Image).Tag) } // 0.4.0 stored none
+	tag := versionOf(e)
 	if tag == "" && e.RevisionNumber == 0 {
 		return Style{}.Image(e.Image)
 	}
 	name := summary.NameVersion(tag, e.RevisionNumber)
 	sharesTag := func(other v1alpha2.HistoryEntry) bool {
-		return other.Digest != e.Digest && imageref.Parse(other.Image).Tag == tag
+		return other.Digest != e.Digest && versionOf(other) == tag
 	}
 	if !strings.Contains(name, "revision ") && e.RevisionNumber != 0 && slices.ContainsFunc(h.Switches, sharesTag) {
 		return fmt.Sprintf("%s (revision %d)", name, e.RevisionNumber)

@@ -44,6 +44,7 @@ func (t *Services) newHistoryEntry(sw *v1alpha2.SwitchStatus) v1alpha2.HistoryEn
 		Color:          sw.To.Color,
 		Digest:         sw.To.Digest,
 		RevisionNumber: sw.To.RevisionNumber,
+		Version:        sw.To.Version,
 		BreakGlass:     sw.BreakGlass.DeepCopy(),
 		Request:        sw.Request,
 		RequestedBy:    sw.RequestedBy,
