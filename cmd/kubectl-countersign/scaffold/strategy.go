@@ -41,7 +41,8 @@ type rule struct {
 var rules = []rule{
 	{usesRecreate, v1alpha2.InPlace, "Its Deployment uses Recreate, so two versions must not run at the same time."},
 	{hasOnlySharedServices, v1alpha2.InPlace, "It shares its Services with another Deployment, so they cannot switch separately."},
-	{hasNoService, v1alpha2.InPlace, "No Service routes to it, so it must not start before its approval."},
+	{hasNoService, v1alpha2.InPlace,
+		"No Service routes to it, so it is probably a worker, whose new version must not take on work before the approval."},
 	{isAlready(v1alpha2.BlueGreen), v1alpha2.BlueGreen, "The existing Release has this strategy."},
 	{mountsExclusiveVolume, v1alpha2.InPlace, "It mounts a PersistentVolumeClaim that two versions may not be able to share."},
 	{isDataStore, v1alpha2.InPlace, "It looks like a data store or cache, which each blue/green release would empty."},
