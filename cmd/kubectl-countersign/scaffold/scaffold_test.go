@@ -99,7 +99,7 @@ spec:
   - {name: shop, strategy: BlueGreen}
   # It looks like a stateless HTTP or gRPC server.
   - {name: shop-api, strategy: BlueGreen}
-  # No Service routes to it, so it must not start before its approval.
+  # No Service routes to it, so it is probably a worker, whose new version must not take on work before the approval.
   - {name: shop-mail, strategy: InPlace}
   - {name: shop-invoices, kind: CronJob}
   # Each promotion replaces all blue/green Pods, even if their workload is unchanged.
