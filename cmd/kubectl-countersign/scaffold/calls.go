@@ -136,25 +136,29 @@ func resolvesTo(labels []string, service *corev1.Service) bool {
 
 const callsGuide = "docs/user-guide/workloads.md#calls-between-workloads"
 
-// suggestRevisionServices leaves the decision to the team, because the manifests do not show whether the limits apply.
+// suggestRevisionServices leaves the decision to the team, because the manifests do not show whether the limits apply. It needs no
+// visible call, because an image can contain the names of its backends.
 func (a *application) suggestRevisionServices() {
-	blueGreen := a.listBlueGreen()
-	for _, caller := range blueGreen {
+	if len(a.listBlueGreen()) < 2 {
+		return
+	}
+	a.addComment(a.describeBlueGreenCall() + " a new version is tested with the old backend. " +
+		"Uncomment the setting below, and blue/green Pods call their own version instead. It has these limits:\n" +
+		"- It is unsupported with a service mesh.\n" +
+		"- In-place workloads, nginx's resolver, *_SERVICE_HOST and names with a trailing dot still reach the active version.\n" +
+		"- After a restore from a backup, the calls fail until the restore is confirmed.\n" +
+		"See " + callsGuide + ".\n" +
+		"revisionServices: true")
+}
+
+// describeBlueGreenCall begins a sentence with a call that the setting would change, if the manifests show one.
+func (a *application) describeBlueGreenCall() string {
+	for _, caller := range a.listBlueGreen() {
 		for _, c := range a.calls[caller] {
-			if !a.isBlueGreen(c.backend) || c.service.Spec.ClusterIP == corev1.ClusterIPNone {
-				continue
+			if a.isBlueGreen(c.backend) && c.service.Spec.ClusterIP != corev1.ClusterIPNone {
+				return "Workload " + caller.Name + " calls " + c.backend.Name + ", so"
 			}
-			a.addComment("Workload " + caller.Name + " calls " + c.backend.Name + ", so a new version is tested with the old backend. " +
-				"Uncomment the setting below, and blue/green Pods call their own version instead. It has these limits:\n" +
-				"- It is unsupported with a service mesh.\n" +
-				"- In-place workloads, nginx's resolver, *_SERVICE_HOST and names with a trailing dot still reach the active version.\n" +
-				"- After a restore from a backup, the calls fail until the restore is confirmed.\n" +
-				"See " + callsGuide + ".\n" +
-				"revisionServices: true")
-			return
 		}
 	}
-	if len(blueGreen) > 1 { // an image can contain the name of its backend
-		a.addComment("If blue/green workloads call each other, see " + callsGuide + ".")
-	}
+	return "If blue/green workloads call each other,"
 }
