@@ -106,7 +106,14 @@ spec:
   services:
   - {name: shop}
   - {name: shop-api}
-  # If blue/green workloads call each other, see docs/user-guide/workloads.md#calls-between-workloads.
+  # If blue/green workloads call each other, a new version is tested with the old backend.
+  # Uncomment the setting below, and blue/green Pods call their own version instead.
+  # It has these limits:
+  # - It is unsupported with a service mesh.
+  # - In-place workloads, nginx's resolver, *_SERVICE_HOST and names with a trailing dot still reach the active version.
+  # - After a restore from a backup, the calls fail until the restore is confirmed.
+  # See docs/user-guide/workloads.md#calls-between-workloads.
+  # revisionServices: true
   # If a Job gets a new name with each upgrade, replace the end of that name with *.
   # A hook that helm install does not create in time is optional, so that the first promotion does not wait for it.
   prePromotionJobs:
