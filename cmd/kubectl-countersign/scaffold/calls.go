@@ -4,6 +4,7 @@
 package scaffold
 
 import (
+	"fmt"
 	"maps"
 	"regexp"
 	"slices"
@@ -17,19 +18,51 @@ import (
 
 // call is a Service that a Deployment's configuration names as a host, with another Deployment behind it.
 type call struct {
-	service *corev1.Service
-	backend *appsv1.Deployment
+	service   *corev1.Service
+	backend   *appsv1.Deployment
+	addresses []address
+}
+
+// address is what a setting says around the name of a Service. Each part can be empty.
+type address struct{ scheme, port, path string }
+
+// reaches reports whether an address leads to a port. An address that is only for metrics or health checks does not count, because
+// queue consumers serve those too.
+func (to address) reaches(port servedPort) bool {
+	if monitoringPath.MatchString(to.path) {
+		return false
+	}
+	if to.port == "" {
+		return len(port.service.Spec.Ports) == 1 || port.Port == 80
+	}
+	return to.port == fmt.Sprint(port.Port)
+}
+
+// addressesOf returns the addresses by which other workloads call a port.
+func (a *application) addressesOf(port servedPort) (addresses []address) {
+	for _, caller := range a.deployments {
+		for _, c := range a.calls[caller] {
+			if c.service == port.service {
+				addresses = append(addresses, c.addresses...)
+			}
+		}
+	}
+	return slices.DeleteFunc(addresses, func(to address) bool { return !to.reaches(port) })
 }
 
 func (a *application) findCalls(caller *appsv1.Deployment) (calls []call) {
 	settings := a.settingsOf(caller.Spec.Template)
 	for _, service := range a.services {
-		if !slices.ContainsFunc(settings, func(text string) bool { return namesHost(text, service) }) {
+		var addresses []address
+		for _, text := range settings {
+			addresses = append(addresses, findAddresses(text, service)...)
+		}
+		if len(addresses) == 0 {
 			continue
 		}
 		for _, backend := range a.backendsOf(service) {
 			if backend != caller {
-				calls = append(calls, call{service, backend})
+				calls = append(calls, call{service, backend, addresses})
 			}
 		}
 	}
@@ -90,15 +123,19 @@ var (
 	beforeHost = regexp.MustCompile(`(?i)(//|@|` + hostKey + `["']?[ \t]*[=:][- \t"'\[]*|--[-.\w]*` + hostKey + ` )$`)
 	// afterHost matches a port, but not an image tag such as :1.2.
 	afterHost = regexp.MustCompile(`^\.?:(\d{2,5}($|[^-.\w])|\$)`)
+	// urlScheme and portAndPath match the parts of a URL before and after its host.
+	urlScheme      = regexp.MustCompile(`(?:(\w+)://(?:[^\s/]*@)?)?$`)
+	portAndPath    = regexp.MustCompile(`^\.?(?::(\d+))?(/[-/\w]*)?`)
+	monitoringPath = regexp.MustCompile(`/(metrics|health|ready|live)(z|check)?(/|$)`)
 )
 
 const hostKey = `(host|host_?name|addr|address|url|uri|endpoint|server|upstream|backend)s?`
 
-// namesHost reports whether a text uses a Service as a host. A word such as "api" is often only a label or a role, so it needs the
+// findAddresses returns where a text uses a Service as a host. A word such as "api" is often only a label or a role, so it needs the
 // context of a host: http://api, api:8080 and API_HOST=api count, but ROLE=api does not.
-func namesHost(text string, service *corev1.Service) bool {
+func findAddresses(text string, service *corev1.Service) (addresses []address) {
 	if !strings.Contains(text, service.Name) {
-		return false
+		return nil
 	}
 	for _, match := range dnsName.FindAllStringIndex(text, -1) {
 		labels := strings.Split(text[match[0]:match[1]], ".")
@@ -112,10 +149,11 @@ func namesHost(text string, service *corev1.Service) bool {
 		hasPort := afterHost.MatchString(after) && !strings.HasSuffix(before, "/") // example.com/api:17 is an image
 		isNginxUpstream := strings.HasSuffix(before, "server ") && strings.HasPrefix(after, ";")
 		if isQualified || hasPort || isNginxUpstream || beforeHost.MatchString(before) {
-			return true
+			rest := portAndPath.FindStringSubmatch(after)
+			addresses = append(addresses, address{scheme: urlScheme.FindStringSubmatch(before)[1], port: rest[1], path: rest[2]})
 		}
 	}
-	return false
+	return addresses
 }
 
 // resolvesTo reports whether a name has the form SERVICE, SERVICE.NAMESPACE or SERVICE.NAMESPACE.svc, with any cluster domain.

@@ -106,8 +106,10 @@ func newApplication(manifests Manifests) *application {
 		a.services = append(a.services, withTargetPorts(service))
 	}
 	for _, deployment := range a.deployments {
-		a.proposals[deployment.Name] = proposeStrategy(a.profileOf(deployment))
 		a.calls[deployment] = a.findCalls(deployment)
+	}
+	for _, deployment := range a.deployments {
+		a.proposals[deployment.Name] = proposeStrategy(a.profileOf(deployment))
 	}
 	a.sortDeployments()
 	return a
@@ -171,6 +173,9 @@ func (a *application) profileOf(deployment *appsv1.Deployment) profile {
 		default:
 			p.ports = append(p.ports, servedPorts(service, deployment.Spec.Template.Spec)...)
 		}
+	}
+	for i, port := range p.ports {
+		p.ports[i].calledAs = a.addressesOf(port)
 	}
 	for _, volume := range deployment.Spec.Template.Spec.Volumes {
 		if volume.PersistentVolumeClaim != nil {

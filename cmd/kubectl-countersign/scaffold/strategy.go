@@ -142,6 +142,8 @@ type servedPort struct {
 	target corev1.ContainerPort
 	// hasHTTPProbe is true if the kubelet probes the target with HTTP or gRPC.
 	hasHTTPProbe bool
+	// calledAs has the addresses by which other workloads call this port.
+	calledAs []address
 }
 
 // servedPorts returns the ports of a Service that route to a Pod. A target port with a name reaches no Pod unless a container
@@ -186,7 +188,11 @@ var (
 )
 
 func (p servedPort) isForMonitoring() bool {
-	return slices.ContainsFunc([]string{p.Name, p.target.Name, p.service.Name}, monitoringName.MatchString)
+	names := []string{p.Name, p.target.Name, p.service.Name}
+	if len(p.calledAs) > 0 { // An exporter that a frontend calls exports documents. But a scraper also names its targets.
+		return slices.ContainsFunc(names, func(name string) bool { return strings.HasSuffix(name, "metrics") })
+	}
+	return slices.ContainsFunc(names, monitoringName.MatchString)
 }
 
 func (p servedPort) isHTTP() bool {
@@ -194,6 +200,9 @@ func (p servedPort) isHTTP() bool {
 		return false
 	}
 	names := []string{p.Name, p.target.Name, ptr.Deref(p.AppProtocol, "")}
+	for _, to := range p.calledAs {
+		names = append(names, to.scheme)
+	}
 	return p.hasHTTPProbe || p.hasNumber(httpPorts) || slices.ContainsFunc(names, httpName.MatchString)
 }
 

@@ -21,6 +21,8 @@ func TestProposedStrategy(t *testing.T) {
 	}
 	withoutPort := strings.Replace(twin, ", ports: [{name: http, containerPort: 8080}]", "", 1)
 	const web = "{port: 80}"
+	caller := func(address string) string { return app("site", "args: ['"+address+"']", web) }
+	unnamed := app("shop", "", "{port: 7000}")
 
 	for _, row := range []struct{ name, input, workload, strategy, reason string }{
 		{"HTTP port", app("shop", "", web), "shop", "BlueGreen", "stateless HTTP"},
@@ -34,7 +36,16 @@ func TestProposedStrategy(t *testing.T) {
 		{"ReadWriteMany", withVolume + claim("ReadWriteMany"), "shop", "BlueGreen", "stateless HTTP"},
 		{"beside a consumer with its labels", shop + withoutPort, "shop", "BlueGreen", "stateless HTTP"},
 		{"existing BlueGreen", app("shop", "", "{port: 25}") + existingRelease("{name: shop}"), "shop", "BlueGreen", "existing Release"},
+		{"HTTP URL", unnamed + caller("https://user:secret@shop:7000/items"), "shop", "BlueGreen", "stateless HTTP"},
+		{"gRPC URL", unnamed + caller("grpc://shop"), "shop", "BlueGreen", "stateless HTTP"},
+		{"called exporter", app("pdf-exporter", "", web) + caller("pdf-exporter:80"), "pdf-exporter", "BlueGreen", "stateless HTTP"},
 
+		{"other URL", unnamed + caller("smtp://shop:7000"), "shop", "InPlace", "unknown"},
+		{"URL of another port", unnamed + caller("http://shop:7001"), "shop", "InPlace", "unknown"},
+		{"URL of a health check", unnamed + caller("http://shop:7000/healthz"), "shop", "InPlace", "unknown"},
+		{"URL of a data store", app("solr", "", "{port: 8983}") + caller("http://solr:8983"), "solr", "InPlace", "data store"},
+		{"exporter without a caller", app("node-exporter", "", web), "node-exporter", "InPlace", "only metrics"},
+		{"scraped port", app("shop", "", "{name: http-metrics, port: 81}") + caller("shop:81"), "shop", "InPlace", "only metrics"},
 		{"existing InPlace", shop + existingRelease("{name: shop, strategy: InPlace}"), "shop", "InPlace", "existing Release"},
 		{"Recreate", deploymentWith("shop", "strategy: {type: Recreate}", "") + service("shop", "shop") + existingRelease("{name: shop}"),
 			"shop", "InPlace", "Recreate"},
