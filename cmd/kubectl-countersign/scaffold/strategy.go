@@ -53,7 +53,11 @@ var rules = []rule{
 	{servesHTTP, v1alpha2.BlueGreen, "It looks like a stateless HTTP or gRPC server."},
 }
 
-var whenInDoubt = rule{strategy: v1alpha2.InPlace, reason: "Its protocol is unknown. If it is a stateless server, choose BlueGreen."}
+var whenInDoubt = rule{
+	strategy: v1alpha2.InPlace,
+	reason: "Its protocol is unknown, so it has no preview, and the previews of other workloads call its old version. " +
+		"If it is a stateless server, choose BlueGreen, and see " + callsGuide + ".",
+}
 
 func proposeStrategy(p profile) rule {
 	for _, r := range rules {
@@ -184,7 +188,8 @@ func probesWithHTTP(container corev1.Container, port corev1.ContainerPort) bool 
 var (
 	monitoringName = regexp.MustCompile(`(^|-)(metrics?|prom|prometheus|exporter|monitoring|telemetry|healthz?|healthcheck|probes?)$`)
 	httpName       = regexp.MustCompile(`http|grpc|h2c|(^|-)(web|api|ui|rest)(-|$)`)
-	httpPorts      = []int32{80, 443, 3000, 8000, 8080, 8443}
+	// httpPorts include the defaults of Rails and Express (3000), Sinatra (4567) and Django (8000).
+	httpPorts = []int32{80, 443, 3000, 4567, 8000, 8080, 8443}
 )
 
 func (p servedPort) isForMonitoring() bool {

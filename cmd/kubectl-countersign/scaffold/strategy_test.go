@@ -26,6 +26,7 @@ func TestProposedStrategy(t *testing.T) {
 
 	for _, row := range []struct{ name, input, workload, strategy, reason string }{
 		{"HTTP port", app("shop", "", web), "shop", "BlueGreen", "stateless HTTP"},
+		{"port of a web framework", app("shop", "", "{port: 4567}"), "shop", "BlueGreen", "stateless HTTP"},
 		{"named port", app("shop", "", "{name: grpc-api, port: 7000}"), "shop", "BlueGreen", "stateless HTTP"},
 		{"appProtocol", app("shop", "", "{port: 7000, appProtocol: kubernetes.io/h2c}"), "shop", "BlueGreen", "stateless HTTP"},
 		{"HTTP probe", app("shop", "readinessProbe: {httpGet: {port: 7000}}", "{port: 7000}"), "shop", "BlueGreen", "stateless HTTP"},
@@ -64,6 +65,8 @@ func TestProposedStrategy(t *testing.T) {
 		{"metrics Service", deployment("shop") + service("shop-metrics", "shop"), "shop", "InPlace", "only metrics"},
 		{"headless Service", strings.Replace(shop, "selector:", "clusterIP: None, selector:", 1), "shop", "InPlace", "headless"},
 		{"probe of another port", app("shop", "readinessProbe: {httpGet: {port: 81}}", "{port: 25}"), "shop", "InPlace", "unknown"},
+		{"Galera", app("shop", "image: mariadb", "{port: 4567}"), "shop", "InPlace", "data store"},
+		{"cost of the doubt", unnamed, "shop", "InPlace", "call its old version"},
 		{"UDP", app("shop", "", "{port: 443, protocol: UDP}"), "shop", "InPlace", "unknown"},
 	} {
 		t.Run(row.name, func(t *testing.T) {
