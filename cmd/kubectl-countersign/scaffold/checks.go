@@ -28,6 +28,9 @@ func (a *application) addChecks(required approval.RequiredChecks, routes []route
 	if tested == nil {
 		return
 	}
+	if !a.isBlueGreen(tested) && a.isServer(tested) {
+		a.addComment("The entry point " + tested.Name + " is in-place, so it has no preview, and is checked only after the promotion.")
+	}
 	if len(a.serving) > 1 {
 		a.addComment("Each check tests one workload, so add checks for the others too.")
 	}
@@ -52,9 +55,9 @@ func (a *application) addChecks(required approval.RequiredChecks, routes []route
 	a.suggestTemplates(tested.Name, required.PostPromotion)
 }
 
-// firstServing returns the first Deployment that can have checks, or nil.
+// firstServing returns the highest-ranking Deployment that can have checks, or nil.
 func (a *application) firstServing() *appsv1.Deployment {
-	for _, deployment := range a.deployments {
+	for _, deployment := range a.ranking {
 		if a.serving[deployment.Name] {
 			return deployment
 		}

@@ -12,36 +12,57 @@ import (
 	corev1 "k8s.io/api/core/v1"
 )
 
-// sortDeployments puts the entry point first, and then callers before their backends. The first workload is the default for checks
-// and Jobs. With spec.revisionServices, the operator also terminates the workloads in this order.
-//
-// A caller reaches more workloads than its backend, unless they form a cycle. If web calls cart and cart calls api, they reach 3, 2
-// and 1. So sorting by that number is a topological sort that tolerates cycles.
-func (a *application) sortDeployments() {
-	if len(a.deployments) == 0 {
-		return
-	}
-	entryPoint := slices.MaxFunc(a.deployments, func(x, y *appsv1.Deployment) int {
-		return cmp.Or(
-			cmp.Compare(a.exposureOf(x), a.exposureOf(y)),
-			compareBools(a.isBlueGreen(x), a.isBlueGreen(y)),
-			compareBools(!hasNoService(a.profileOf(x)), !hasNoService(a.profileOf(y))),
-			cmp.Compare(a.countReachable(x), a.countReachable(y)),
-			compareBools(frontendName.MatchString(x.Name), frontendName.MatchString(y.Name)),
-		)
-	})
-	slices.SortStableFunc(a.deployments, func(x, y *appsv1.Deployment) int {
+// rankDeployments sorts the Deployments by how much each looks like the entry point.
+func (a *application) rankDeployments() []*appsv1.Deployment {
+	servers := slices.DeleteFunc(slices.Clone(a.deployments), func(deployment *appsv1.Deployment) bool { return !a.isServer(deployment) })
+	return slices.SortedStableFunc(slices.Values(a.deployments), func(x, y *appsv1.Deployment) int {
 		return -cmp.Or(
-			compareBools(x == entryPoint, y == entryPoint),
+			cmp.Compare(a.exposureOf(x), a.exposureOf(y)),
+			compareBools(slices.Contains(servers, x), slices.Contains(servers, y)),
+			compareBools(!hasNoService(a.profileOf(x)), !hasNoService(a.profileOf(y))),
+			compareBools(!a.isBackend(x, servers), !a.isBackend(y, servers)),
+			compareBools(!adminName.MatchString(x.Name), !adminName.MatchString(y.Name)),
+			compareBools(frontendName.MatchString(x.Name), frontendName.MatchString(y.Name)),
 			compareBools(a.isBlueGreen(x), a.isBlueGreen(y)),
-			// A backend that links to the entry point would otherwise reach everything.
-			cmp.Compare(a.countReachable(x, entryPoint), a.countReachable(y, entryPoint)),
+			cmp.Compare(len(a.listReachable(x, servers)), len(a.listReachable(y, servers))),
 		)
 	})
 }
 
-// frontendName decides if nothing else does. Most charts have no Ingress by default, and an image can contain its backends' names.
-var frontendName = regexp.MustCompile(`(^|-)(front-?end|web|webapp|ui|gateway)$`)
+// Names matter because most charts have no Ingress by default, and an image can contain its backends' names.
+var (
+	frontendName = regexp.MustCompile(`(^|-)(front|front-?end|web|webapp|ui|gateway)$`)
+	adminName    = regexp.MustCompile(`(^|-)admin(-|$)`)
+)
+
+// putCallersFirst keeps the ranking, except that a backend waits for its blue/green callers. With spec.revisionServices, the operator
+// terminates the blue/green workloads in this order.
+func (a *application) putCallersFirst() (sorted []*appsv1.Deployment) {
+	remaining := slices.Clone(a.ranking)
+	for len(remaining) > 0 {
+		callers := a.onlyBlueGreen(remaining)
+		next := slices.IndexFunc(remaining, func(deployment *appsv1.Deployment) bool { return !a.isBackend(deployment, callers) })
+		sorted = append(sorted, remaining[next])
+		remaining = slices.Delete(remaining, next, next+1)
+	}
+	return sorted
+}
+
+// isServer reports whether users could send requests to a Deployment, whatever its strategy.
+func (a *application) isServer(deployment *appsv1.Deployment) bool {
+	p := a.profileOf(deployment)
+	return a.isBlueGreen(deployment) || (servesHTTP(p) && !isDataStore(p) && !isBackgroundProcess(p))
+}
+
+// isBackend reports whether a member of a group calls a Deployment. A call within a cycle does not count, so every group has a
+// member that is no backend.
+func (a *application) isBackend(deployment *appsv1.Deployment, group []*appsv1.Deployment) bool {
+	reachable := a.listReachable(deployment, group)
+	return slices.ContainsFunc(group, func(caller *appsv1.Deployment) bool {
+		callsIt := slices.ContainsFunc(a.calls[caller], func(c call) bool { return c.backend == deployment })
+		return callsIt && !slices.Contains(reachable, caller)
+	})
+}
 
 // compareBools sorts false before true.
 func compareBools(x, y bool) int {
@@ -54,17 +75,17 @@ func compareBools(x, y bool) int {
 	return -1
 }
 
-// countReachable counts a Deployment and its direct and indirect backends. It follows no call to an excluded Deployment.
-func (a *application) countReachable(start *appsv1.Deployment, excluded ...*appsv1.Deployment) int {
+// listReachable returns a Deployment, and its direct and indirect backends within a group.
+func (a *application) listReachable(start *appsv1.Deployment, group []*appsv1.Deployment) []*appsv1.Deployment {
 	reached := []*appsv1.Deployment{start}
 	for i := 0; i < len(reached); i++ {
 		for _, c := range a.calls[reached[i]] {
-			if !slices.Contains(reached, c.backend) && !slices.Contains(excluded, c.backend) {
+			if !slices.Contains(reached, c.backend) && slices.Contains(group, c.backend) {
 				reached = append(reached, c.backend)
 			}
 		}
 	}
-	return len(reached)
+	return reached
 }
 
 // exposure says how users reach a Deployment from outside the cluster. A higher value suggests an entry point more strongly.

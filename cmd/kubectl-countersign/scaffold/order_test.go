@@ -63,6 +63,7 @@ func TestOrder(t *testing.T) {
 	namedPort := strings.Replace(b, "{port: 80,", "{name: http, port: 80,", 1)
 	defaultBackend := manifest("networking.k8s.io/v1", "Ingress", "name: b", "defaultBackend: {service: {name: b, port: {name: http}}}")
 	loadTest := strings.Replace(deployment("load"), "{name: app, ", "{args: ['http://b'], name: app, ", 1)
+	const nodePort = "type: NodePort"
 	for _, row := range []struct{ name, input, want string }{
 		{"no hints", c + b + a, "a b c"},
 		{"Ingress", a + b + ingress("", "/b", "b"), "b a"},
@@ -80,6 +81,12 @@ func TestOrder(t *testing.T) {
 		{"most calls", a + calling("b", "a") + c + calling("d", "a", "c"), "d b a c"},
 		{"load generator", a + calling("b", "a") + loadTest, "b a load"},
 		{"name of a frontend", a + server("shop-web", ""), "shop-web a"},
+		{"in-place frontend", a + recreated(calling("b", "a")), "b a"},
+		{"in-place frontend in a cycle", calling("a", "web") + recreated(calling("web", "a")), "web a"},
+		{"consumer with a Service", server("shop", "") + calling("mail-worker", "shop"), "shop mail-worker"},
+		{"in-place server with a database", recreated(calling("a", "db")) + server("db", "") + b, "b a db"},
+		{"two frontends", a + withServiceField(b, nodePort) + withServiceField(server("c-front", ""), nodePort), "c-front b a"},
+		{"admin UI", server("admin-ui", "") + b, "b admin-ui"},
 		{"cycle", calling("a", "b") + calling("b", "a") + calling("c", "b"), "c a b"},
 		{"link to the entry point", calling("a", "c") + calling("b", "a") + calling("c", "a", "b") + ingress("", "/", "c"), "c b a"},
 	} {
@@ -170,6 +177,25 @@ func TestName(t *testing.T) {
 	} {
 		if got := parse(t, write(t, row.input, Options{Name: row.flag})).Name; got != row.want {
 			t.Errorf("%s: got %s, want %s", row.name, got, row.want)
+		}
+	}
+}
+
+func TestEntryPoint(t *testing.T) {
+	for _, row := range []struct {
+		name, input, order string
+		hasPreview         bool
+	}{
+		{"in-place frontend", server("helper", "") + recreated(calling("site", "helper")), "site helper", false},
+		{"exposed backend", calling("core", "site") + server("site", "") + ingress("", "/", "site"), "core site", true},
+	} {
+		text := write(t, row.input, Options{Routes: []string{"/"}})
+		release := parse(t, text)
+		if release.Name != "site" || release.Spec.Checks.PostPromotion[0].Workload != "site" || orderOf(t, row.input) != row.order {
+			t.Errorf("%s: want the name and the check of site, and the order %s in\n%s", row.name, row.order, text)
+		}
+		if strings.Contains(text, "site is in-place, so it has no preview") == row.hasPreview {
+			t.Errorf("%s: wrong comment on the preview in\n%s", row.name, text)
 		}
 	}
 }

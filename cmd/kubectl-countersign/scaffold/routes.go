@@ -59,7 +59,7 @@ func (a *application) chooseRoutes(paths []string) (routes []route, err error) {
 }
 
 func (a *application) guessRoutes() (routes []route) {
-	for _, deployment := range a.deployments {
+	for _, deployment := range a.ranking {
 		all := a.ingressRoutesOf(deployment)
 		if len(all) == 0 || len(routes) == maxRoutes {
 			continue
@@ -72,7 +72,7 @@ func (a *application) guessRoutes() (routes []route) {
 
 // findRoute returns where a path leads: to the Ingress rule with the longest matching path, or else to the entry point.
 func (a *application) findRoute(path string) (best route, found bool) {
-	for _, deployment := range a.deployments {
+	for _, deployment := range a.ranking {
 		for _, r := range a.ingressRoutesOf(deployment) {
 			if coversPath(r.path, path) && len(r.path) > len(best.path) {
 				best = r

@@ -45,6 +45,8 @@ type application struct {
 	deployments []*appsv1.Deployment
 	cronJobs    []*batchv1.CronJob
 	services    []*corev1.Service
+	// ranking has the Deployments too, with the entry point first. It decides the name of the Release and the workloads of checks.
+	ranking []*appsv1.Deployment
 	// proposals has the rule that chose each Deployment's strategy, by name.
 	proposals map[string]rule
 	// calls has the calls of each Deployment, as far as the manifests show them.
@@ -59,7 +61,7 @@ type application struct {
 func Write(manifests Manifests, options Options) (string, error) {
 	a := newApplication(manifests)
 	var workloads []Object
-	for _, deployment := range a.deployments {
+	for _, deployment := range a.ranking {
 		workloads = append(workloads, deployment)
 	}
 	for _, cronJob := range a.cronJobs {
@@ -111,7 +113,8 @@ func newApplication(manifests Manifests) *application {
 	for _, deployment := range a.deployments {
 		a.proposals[deployment.Name] = proposeStrategy(a.profileOf(deployment))
 	}
-	a.sortDeployments()
+	a.ranking = a.rankDeployments()
+	a.deployments = a.putCallersFirst()
 	return a
 }
 
@@ -136,8 +139,10 @@ func (a *application) isBlueGreen(deployment *appsv1.Deployment) bool {
 	return a.proposals[deployment.Name].strategy == v1alpha2.BlueGreen
 }
 
-func (a *application) listBlueGreen() []*appsv1.Deployment {
-	return slices.DeleteFunc(slices.Clone(a.deployments), func(deployment *appsv1.Deployment) bool { return !a.isBlueGreen(deployment) })
+func (a *application) listBlueGreen() []*appsv1.Deployment { return a.onlyBlueGreen(a.ranking) }
+
+func (a *application) onlyBlueGreen(deployments []*appsv1.Deployment) []*appsv1.Deployment {
+	return slices.DeleteFunc(slices.Clone(deployments), func(deployment *appsv1.Deployment) bool { return !a.isBlueGreen(deployment) })
 }
 
 // withTargetPorts applies the API server's default, which rendered manifests lack.
