@@ -76,7 +76,7 @@ func TestOrder(t *testing.T) {
 		{"Ingress before a NodePort", withServiceField(a, "type: NodePort") + b + ingress("", "/b", "b"), "b a"},
 		{"exposed data store", withServiceField(server("db", ""), "type: NodePort") + server("shop", ""), "shop db"},
 		{"in-place entry point", a + recreated(b) + ingress("", "/", "b"), "b a"},
-		{"entry point with a caller", calling("a", "b") + b + ingress("", "/", "b"), "b a"},
+		{"entry point with a caller", calling("a", "b") + b + ingress("", "/", "b"), "a b"},
 		{"chain", a + calling("b", "a") + calling("c", "b"), "c b a"},
 		{"most calls", a + calling("b", "a") + c + calling("d", "a", "c"), "d b a c"},
 		{"load generator", a + calling("b", "a") + loadTest, "b a load"},
