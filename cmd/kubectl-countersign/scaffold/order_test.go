@@ -171,6 +171,7 @@ func TestName(t *testing.T) {
 		{"entry point", labeled(""), "", "site"},
 		{"chart", chart, "", "web-shop"},
 		{"chart of Helm 2", labeled("chart: shop-2-v0.1.0"), "", "shop-2"},
+		{"chart without a version", labeled("chart: web-shop"), "", "web-shop"},
 		{"chart name that is no DNS label", labeled("helm.sh/chart: Web_Shop-1.2.0"), "", "site"},
 		{"existing Release", chart + existingRelease("{name: site}"), "", "store"},
 		{"flag", chart + existingRelease("{name: site}"), "mall", "mall"},

@@ -118,8 +118,8 @@ func newApplication(manifests Manifests) *application {
 	return a
 }
 
-// chartLabel matches the label that helm create writes: the chart's name and its version, as in shop-1.2.0.
-var chartLabel = regexp.MustCompile(`^([a-z0-9][-.a-z0-9]*?)-v?\d+\.\d`)
+// chartLabel matches the label that helm create writes: the chart's name and its version, as in shop-1.2.0. Some charts omit the version.
+var chartLabel = regexp.MustCompile(`^([a-z0-9][-.a-z0-9]*?)(-v?\d+\.\d|$)`)
 
 // chartOf returns the name of an object's Helm chart, or an empty string. Charts from the time of Helm 2 use the label chart.
 func chartOf(object Object) string {
