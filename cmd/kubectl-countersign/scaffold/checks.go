@@ -49,8 +49,8 @@ func (a *application) addChecks(required approval.RequiredChecks, routes []route
 	}
 	a.addStage("postPromotion", after)
 	if len(routes) == 0 {
-		a.addComment(fmt.Sprintf("  - {name: route, workload: %s, http: {port: YOUR-PORT, path: /YOUR/ROUTE, statuses: [%s]}}",
-			quoteName(tested.Name), successStatuses))
+		a.addComment(fmt.Sprintf("  - {name: route, workload: %s, http: {port: YOUR-PORT, path: /YOUR/ROUTE, statuses: [%s]}%s}",
+			quoteName(tested.Name), successStatuses, timingOf(tested)))
 	}
 	a.suggestTemplates(tested.Name, required.PostPromotion)
 }
@@ -87,6 +87,25 @@ func (a *application) listChecks(required approval.RequiredChecks, routes []rout
 		after = append(after, r.checkEntry("route"+suffix))
 	}
 	return before, after
+}
+
+// timingOf returns the fields that give a check as much time as the readiness probes have. With less, a slow response could cause a
+// rollback, and the operator warns about that. The timeout of an exec probe says nothing about requests.
+func timingOf(deployment *appsv1.Deployment) (fields string) {
+	const defaultTimeout, maxTimeout, defaultPeriod = 1, 300, 5 // from the CRD schema
+	var timeout int32
+	for _, container := range deployment.Spec.Template.Spec.Containers {
+		if probe := container.ReadinessProbe; probe != nil && probe.Exec == nil {
+			timeout = max(timeout, min(probe.TimeoutSeconds, maxTimeout))
+		}
+	}
+	if timeout > defaultTimeout {
+		fields += fmt.Sprint(", timeoutSeconds: ", timeout)
+	}
+	if timeout > defaultPeriod { // the timeout cannot exceed the period
+		fields += fmt.Sprint(", periodSeconds: ", timeout)
+	}
+	return fields
 }
 
 func (d *draft) addStage(stage string, checks []string) {

@@ -140,5 +140,5 @@ func (r route) checkEntry(name string) string {
 	if r.host != "" {
 		request += ", httpHeaders: [{name: Host, value: " + quoteName(r.host) + "}]"
 	}
-	return fmt.Sprintf("  - {name: %s, workload: %s, http: {%s}}", name, quoteName(r.workload.Name), request)
+	return fmt.Sprintf("  - {name: %s, workload: %s, http: {%s}%s}", name, quoteName(r.workload.Name), request, timingOf(r.workload))
 }

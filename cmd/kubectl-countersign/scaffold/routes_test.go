@@ -93,3 +93,20 @@ func TestInvalidRoutes(t *testing.T) {
 		}
 	}
 }
+
+func TestChecksTakeTheProbeTimeout(t *testing.T) {
+	for probe, want := range map[string][2]int32{
+		"httpGet: {port: http}, timeoutSeconds: 1":    {0, 0},
+		"httpGet: {port: http}, timeoutSeconds: 5":    {5, 0},
+		"tcpSocket: {port: http}, timeoutSeconds: 10": {10, 10},
+		"httpGet: {port: http}, timeoutSeconds: 600":  {300, 300},
+		"exec: {command: [ready]}, timeoutSeconds: 5": {0, 0},
+	} {
+		checks := parse(t, write(t, server("web", "readinessProbe: {"+probe+"}, "), Options{Routes: []string{"/"}})).Spec.Checks
+		for _, check := range []v1alpha2.Check{checks.PrePromotion[0], checks.PostPromotion[0]} {
+			if got := [2]int32{check.TimeoutSeconds, check.PeriodSeconds}; got != want {
+				t.Errorf("%s: check %s has the timeout and period %v, want %v", probe, check.Name, got, want)
+			}
+		}
+	}
+}
