@@ -77,6 +77,7 @@ func Write(manifests Manifests, options Options) (string, error) {
 	a.baseName = cmp.Or(commonPrefix(names), names[0])
 
 	a.addWorkloads()
+	a.nameVolatileDataStores()
 	a.explainReplacement()
 	a.addServices()
 	a.suggestRevisionServices()
@@ -246,6 +247,21 @@ func (a *application) addWorkloads() {
 		entries = append(entries, entry{object: cronJob, fields: "name: " + quoteName(cronJob.Name) + ", kind: CronJob"})
 	}
 	a.addList("workloads", maxWorkloads, entries)
+}
+
+// nameVolatileDataStores warns before the onboarding, which moves even an unchanged in-place workload to a new Deployment.
+func (a *application) nameVolatileDataStores() {
+	for _, deployment := range a.deployments {
+		hasStorage := slices.ContainsFunc(deployment.Spec.Template.Spec.Volumes, mayOutlivePod)
+		if !a.isBlueGreen(deployment) && isDataStore(a.profileOf(deployment)) && !hasStorage {
+			a.addComment("Workload " + deployment.Name + " has no persistent volume, " +
+				"so it loses its data when the first promotion replaces its Pod.")
+		}
+	}
+}
+
+func mayOutlivePod(v corev1.Volume) bool {
+	return v.EmptyDir == nil && v.Ephemeral == nil && v.ConfigMap == nil && v.Secret == nil && v.Projected == nil && v.DownwardAPI == nil
 }
 
 // explainReplacement names a difference from plain Kubernetes, where an unchanged Deployment keeps its Pods.

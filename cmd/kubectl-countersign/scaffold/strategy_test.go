@@ -89,3 +89,20 @@ func TestReplacedPods(t *testing.T) {
 		t.Errorf("want nothing about blue/green Pods in\n%s", got)
 	}
 }
+
+func TestDataStoreWithoutPersistentVolume(t *testing.T) {
+	store := func(volume string) string {
+		return deploymentWith("db", "", "volumes: ["+volume+"]") + service("db", "db")
+	}
+	for input, want := range map[string]bool{
+		store(""):                           true,
+		store("{name: data, emptyDir: {}}"): true,
+		store("{name: data, persistentVolumeClaim: {claimName: data}}"): false,
+		store("{name: data, hostPath: {path: /data}}"):                  false,
+		deployment("mail"): false,
+	} {
+		if got := write(t, input, Options{}); strings.Contains(got, "loses its data when the first promotion") != want {
+			t.Errorf("want the warning %t in\n%s", want, got)
+		}
+	}
+}
