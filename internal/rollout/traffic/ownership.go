@@ -271,7 +271,8 @@ func (t *Services) reachesUnpromotedColor(svc *world.Service) bool {
 }
 
 // hasOtherEndpoints reports whether a Service has endpoints that are not of the candidate. The Pods that a deleted Release has left
-// count as soon as the selector matches them, because their endpoints can appear before the operator's write arrives.
+// count as soon as the selector matches them, because their endpoints can appear before the operator's write arrives. Pods do not
+// count if all of them terminate, such as those of a new Deployment that started before its Release named it.
 func (t *Services) hasOtherEndpoints(svc *world.Service) bool {
 	for _, color := range []v1alpha2.Color{v1alpha2.Blue, v1alpha2.Green} {
 		selectsOrphanedPods := t.in.InColors(color).Any(func(d *world.Instance) bool {
@@ -281,7 +282,7 @@ func (t *Services) hasOtherEndpoints(svc *world.Service) bool {
 			return true
 		}
 	}
-	return svc.Endpoints.Other > 0
+	return svc.Endpoints.Other > 0 && svc.Endpoints.Total() > svc.Endpoints.Terminating
 }
 
 // orphanServices orphans Services that neither the spec nor the active revision names. If such a Service selects another

@@ -92,6 +92,10 @@ func TestTakingOwnership(t *testing.T) {
 		}), "block SelectorConflict, wake 30s"},
 		{"it would select the candidate and has other endpoints", All(selectsApp("shop"), func(p *Case) { p.Services[0].Endpoints.Other, p.Services[0].UnmanagedWorkload = 1, "deployment/spot" }),
 			"block SelectorConflict, wake 30s"},
+		{"it would select the candidate, and its other endpoints terminate", All(selectsApp("shop"), NoActive, WithCandidate, func(p *Case) { p.Services[0].Endpoints.Other, p.Services[0].Endpoints.Terminating = 1, 1 }),
+			"TakeOwnership(shop Unroute)"},
+		{"it would select the candidate, and one of two other endpoints terminates", All(selectsApp("shop"), NoActive, WithCandidate, func(p *Case) { p.Services[0].Endpoints.Other, p.Services[0].Endpoints.Terminating = 2, 1 }),
+			"block SelectorConflict, wake 30s"},
 		{"the adopted selector would select the candidate", All(Adopting, func(p *Case) {
 			p.Release.Spec.Template.Labels, p.Services[0].Endpoints = p.Services[0].Selector, world.Endpoints{}
 			p.Status.Adopted.Deployments[0].PodTemplateHash = "p1"

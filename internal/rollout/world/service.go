@@ -153,6 +153,9 @@ type Endpoints struct {
 	Outdated int
 }
 
+// Total is the number of all endpoints.
+func (e Endpoints) Total() int { return e.Blue + e.Green + e.Other }
+
 // Of is the number of endpoints in the color of a slot. Those of the adopted Deployment are in Other.
 func (e Endpoints) Of(c v1alpha2.Color) int {
 	switch c {
@@ -394,7 +397,7 @@ func (w *World) WhereElseLeads(svc *Service) string {
 	case svc.Unsupported != "":
 		problem, _, _ := strings.Cut(svc.Unsupported, ". ")
 		return problem
-	case svc.Endpoints.Other+svc.Endpoints.Blue+svc.Endpoints.Green > 0:
+	case svc.Endpoints.Total() > 0:
 		return "sends traffic to other Pods"
 	}
 	return ""
