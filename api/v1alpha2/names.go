@@ -122,6 +122,20 @@ const (
 	// changes.
 	ConfigAuthorsAnnotation = "receipts.countersign.dev/config-authors"
 
+	// ApproveAnnotation approves the candidate with the digest in its value. Like the next five annotations, it is never stored:
+	// the webhook moves it to the user's own key, and accepts it only from kubectl annotate.
+	ApproveAnnotation = "countersign.dev/approve"
+	// RejectAnnotation rejects the candidate with the digest in its value.
+	RejectAnnotation = "countersign.dev/reject"
+	// CommentAnnotation comments on the approval or rejection in the same request.
+	CommentAnnotation = "countersign.dev/comment"
+	// WithdrawAnnotation withdraws the user's approval or rejection of the digest in its value.
+	WithdrawAnnotation = "countersign.dev/withdraw"
+	// BreakGlassAnnotation requests break-glass. The value is <digest>;<ticket>;<reason>.
+	BreakGlassAnnotation = "countersign.dev/break-glass"
+	// ReviewAnnotation reviews a use of break-glass. The value is <id>;<verdict>;<comment>, and the comment is optional.
+	ReviewAnnotation = "countersign.dev/review"
+
 	// VotePrefix is the annotation key prefix of an approval or rejection. The rest of the key, its suffix, belongs
 	// to one approver.
 	VotePrefix = "approvals.countersign.dev/"

@@ -13,7 +13,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/webhook/admission"
 )
 
-// fieldManagerOf names the command behind a request, such as kubectl-annotate. A client chooses that name, so no guard may rely on it.
+// fieldManagerOf names the command behind a request, such as kubectl-annotate. A client chooses that name, so it
+// prevents mistakes, but no attack.
 // See https://kubernetes.io/docs/reference/using-api/server-side-apply/#managers.
 func fieldManagerOf(req admission.Request) string {
 	var options metav1.UpdateOptions
@@ -28,6 +29,9 @@ var applyingManagers = []string{"kubectl", "kubectl-client-side-apply", "kubectl
 func isApply(req admission.Request) bool {
 	return slices.Contains(applyingManagers, fieldManagerOf(req))
 }
+
+// isAnnotate reports whether kubectl annotate sends a request.
+func isAnnotate(req admission.Request) bool { return fieldManagerOf(req) == "kubectl-annotate" }
 
 // isHelm reports whether the Helm command sends a request. Flux has another field manager.
 func isHelm(req admission.Request) bool { return fieldManagerOf(req) == "helm" }

@@ -22,7 +22,7 @@ func (w *Webhook) keepComments(_ context.Context, r *request) error {
 			w.keepCommentOfOthers(r, suffix, voter)
 			continue
 		}
-		if err := w.checkComment(r, suffix, voter); err != nil {
+		if err := checkComment(r, suffix, voter); err != nil {
 			return err
 		}
 	}
@@ -34,14 +34,18 @@ func (w *Webhook) keepComments(_ context.Context, r *request) error {
 func (r *request) removeCommentsOfEarlierVotes() {
 	for _, suffix := range r.changedSuffixes(v1alpha2.VotePrefix) {
 		key := v1alpha2.CommentPrefix + suffix
-		comment, hasComment := r.annotations[key]
-		oldComment, _ := r.oldAnnotation(key)
-		if hasComment && comment == oldComment && !r.removesAnnotation(v1alpha2.VotePrefix+suffix) {
+		_, hasComment := r.annotations[key]
+		if hasComment && !r.changesAnnotation(key) && !r.removesAnnotation(v1alpha2.VotePrefix+suffix) {
 			delete(r.annotations, key)
-			r.warn("The comment on your earlier vote was removed. To comment on this vote: %s",
-				r.kubectlAnnotate(key+"=TEXT"))
+			r.warn("The comment on your earlier vote was removed. To comment on this vote, repeat it with %s=TEXT",
+				v1alpha2.CommentAnnotation)
 		}
 	}
+}
+
+// kubectlComment returns the command that approves with a comment.
+func (r *request) kubectlComment() string {
+	return r.kubectlShorthand(v1alpha2.ApproveAnnotation, "DIGEST") + " " + v1alpha2.CommentAnnotation + "=TEXT"
 }
 
 // keepCommentOfOthers restores a comment that the request removes. Only the approver can remove it, and the operator when
@@ -58,17 +62,17 @@ func (w *Webhook) keepCommentOfOthers(r *request, suffix, voter string) {
 }
 
 // checkComment denies a new or changed comment, unless the approver writes it as one short line.
-func (w *Webhook) checkComment(r *request, suffix, voter string) error {
+func checkComment(r *request, suffix, voter string) error {
 	switch {
 	case r.isCreate():
 		return deny("AtCreation", "You cannot create a Release with comments.\n"+
 			"Remove the annotations %s* from the manifest.", v1alpha2.CommentPrefix)
 	case voter == "":
 		return deny("Comment", "You can comment only on your own vote, and there is no vote %q.\n"+
-			"Vote first: %s", suffix, r.kubectlStatement(w.voteKind()))
+			"Vote with your comment: %s", suffix, r.kubectlComment())
 	case voter != r.user:
-		return deny("Comment", "You can comment only on your own vote, and the vote %q belongs to %s.\nComment on your own vote: %s",
-			suffix, voter, r.kubectlAnnotate(v1alpha2.CommentPrefix+"$USER=TEXT"))
+		return deny("Comment", "You can comment only on your own vote, and the vote %q belongs to %s.\nVote with your comment: %s",
+			suffix, voter, r.kubectlComment())
 	}
 	if err := r.checkPerson("vote"); err != nil {
 		return err

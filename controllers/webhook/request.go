@@ -43,7 +43,9 @@ type request struct {
 	revisionChanged bool
 	// annotations are the annotations that the Release gets in the end.
 	annotations map[string]string
-	warnings    []string
+	// restated are the keys of annotations that count as changed, even if the user sends the stored value.
+	restated []string
+	warnings []string
 	// missing names the new sources that do not exist.
 	missing []string
 	// permissions has a *permission for each question to RBAC, so that concurrent steps ask it only once.
@@ -174,7 +176,7 @@ func (r *request) changedSuffixes(prefix string) []string {
 func (r *request) changesAnnotation(key string) bool {
 	oldValue, had := r.oldAnnotation(key)
 	newValue, has := r.new.Annotations[key]
-	return oldValue != newValue || had != has
+	return oldValue != newValue || had != has || slices.Contains(r.restated, key)
 }
 
 // protectAnnotation restores an annotation that only Countersign may change, and warns the user who changed it.
@@ -216,6 +218,11 @@ func (r *request) warnOfKept(format string, args ...any) {
 // kubectlAnnotate returns the command that sets an annotation of the Release.
 func (r *request) kubectlAnnotate(assignment string) string {
 	return wording.AnnotateCommand(r.new, assignment)
+}
+
+// kubectlShorthand returns the command that sets one of the shorthands.
+func (r *request) kubectlShorthand(key, value string) string {
+	return wording.ShorthandCommand(r.new, key, value)
 }
 
 // kubectlDescribe returns the command that shows the Release.

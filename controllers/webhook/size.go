@@ -12,11 +12,12 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/countersign/countersign/api/v1alpha2"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/webhook/admission"
+
+	"github.com/countersign/countersign/api/v1alpha2"
 )
 
 const (
@@ -57,11 +58,12 @@ func (o outline) sizeWithoutStatus(storedStatus json.RawMessage) (size, fields i
 }
 
 // votePrefixes are the annotations of votes and requests. The webhook limits their number and length.
-var votePrefixes = []string{
+var votePrefixes = append([]string{
+	v1alpha2.CommentAnnotation,
 	v1alpha2.VotePrefix, v1alpha2.ReceiptPrefix, v1alpha2.CommentPrefix,
 	v1alpha2.BreakGlassPrefix, v1alpha2.BreakGlassReceiptPrefix, v1alpha2.ReviewPrefix, v1alpha2.ReviewReceiptPrefix,
 	v1alpha2.RollbackAnnotation, v1alpha2.AbortAnnotation, v1alpha2.RetryAnnotation, v1alpha2.RestartAnnotation,
-}
+}, shorthands...)
 
 // changesOnlyVotes reports whether a request changes only votes and requests.
 func changesOnlyVotes(stored, sent outline) bool {

@@ -21,21 +21,19 @@ type statementKind struct {
 	receipt.Kind
 	// verb completes the sentence "You cannot ...".
 	verb string
-	// syntax is the value of the annotation, with placeholders.
-	syntax string
+	// shorthand is the annotation that users write, and syntax is its value, with placeholders.
+	shorthand, syntax string
 	// admit denies a statement that the user cannot make. Otherwise it adds the user's groups and permissions.
 	admit func(context.Context, *request, *receipt.Statement) error
 }
 
-func (w *Webhook) voteKind() statementKind {
-	return statementKind{receipt.Vote, "vote", "DIGEST", w.admitVote}
-}
+const reviewSyntax = "'ID;VERDICT;COMMENT'"
 
 func (w *Webhook) statementKinds() []statementKind {
 	return []statementKind{
-		w.voteKind(),
-		{receipt.BreakGlass, "use break-glass", "'DIGEST;TICKET;REASON'", w.admitBreakGlass},
-		{receipt.BreakGlassReview, "review a break-glass", "'ID;VERDICT;COMMENT'", w.admitReview},
+		{receipt.Vote, "vote", v1alpha2.ApproveAnnotation, "DIGEST", w.admitVote},
+		{receipt.BreakGlass, "use break-glass", v1alpha2.BreakGlassAnnotation, "'DIGEST;TICKET;REASON'", w.admitBreakGlass},
+		{receipt.BreakGlassReview, "review a break-glass", v1alpha2.ReviewAnnotation, reviewSyntax, w.admitReview},
 	}
 }
 
@@ -102,6 +100,9 @@ func (w *Webhook) keepStatements(r *request, k statementKind) (own []string) {
 
 func (r *request) explainWhoCanWithdraw(key, owner string) string {
 	command := r.kubectlAnnotate(key + "-")
+	if strings.HasPrefix(key, v1alpha2.VotePrefix) {
+		command = r.kubectlShorthand(v1alpha2.WithdrawAnnotation, "DIGEST")
+	}
 	switch owner {
 	case unknownOwner:
 		return "its signature names no user, so it cannot be withdrawn, and it does not count"
@@ -166,7 +167,7 @@ func (w *Webhook) makeStatement(ctx context.Context, r *request, k statementKind
 	s, parseErr := k.Parse(r.new.Annotations[k.Prefix+suffix])
 	s.Suffix = suffix
 	if s.Decision == receipt.Reject {
-		k.syntax = v1alpha2.RejectPrefix + k.syntax
+		k.shorthand = v1alpha2.RejectAnnotation
 	}
 	if err := r.checkKey(k, s); err != nil {
 		return err
@@ -190,7 +191,7 @@ func (w *Webhook) makeStatement(ctx context.Context, r *request, k statementKind
 func (r *request) checkKey(k statementKind, s receipt.Statement) error {
 	if owner := r.keyOwner(k.Kind, s.Suffix); owner != "" && owner != r.user {
 		return deny("Slot", "The %s %q belongs to %s.\n"+
-			"Use your own name in the annotation: %s", k.Noun, s.Suffix, owner, r.kubectlStatement(k))
+			"To %s as yourself, run: %s", k.Noun, s.Suffix, owner, k.verb, r.kubectlStatement(k))
 	}
 	isOwn := func(suffix string) bool { return suffix == s.Suffix }
 	others := slices.DeleteFunc(receipt.Suffixes(r.old.Annotations, k.ReceiptPrefix), isOwn)
@@ -198,7 +199,7 @@ func (r *request) checkKey(k statementKind, s receipt.Statement) error {
 		otherSubject := k.KeyPerSubject && approval.IsObsoleteReceipt(r.old.Annotations[k.ReceiptPrefix+other], s.Summary())
 		if r.keyOwner(k.Kind, other) == r.user && !otherSubject {
 			return deny("SecondSlot", "You already have the %s %q, and each person has only one.\n"+
-				"To change it, run: %s", k.Noun, other, r.kubectlAnnotate(k.Prefix+other+"="+k.syntax))
+				"To change it, run: %s", k.Noun, other, r.kubectlStatement(k))
 		}
 	}
 	if len(others) >= k.MaxKeys {
@@ -250,7 +251,7 @@ func ownerOf(receiptText string, has bool) string {
 // kubectlStatement returns the command that makes a statement. It has no digest, because people paste such commands, and would
 // approve a revision that they have never seen.
 func (r *request) kubectlStatement(k statementKind) string {
-	return r.kubectlAnnotate(k.Prefix + "$USER=" + k.syntax)
+	return r.kubectlShorthand(k.shorthand, k.syntax)
 }
 
 // checkDigest denies a statement on another digest than the candidate's. It does not name the right

@@ -14,7 +14,6 @@ import (
 	"github.com/countersign/countersign/internal/approval"
 	"github.com/countersign/countersign/internal/approval/receipt"
 	"github.com/countersign/countersign/internal/revision/digest"
-	"github.com/countersign/countersign/internal/text/wording"
 )
 
 // admitVote denies a vote on another candidate, or by a user who cannot vote on it.
@@ -52,12 +51,12 @@ func (w *Webhook) admitVote(ctx context.Context, r *request, s *receipt.Statemen
 // explainVoteSyntax has no digest, because people paste such commands, and would approve a revision that they have never seen.
 func (r *request) explainVoteSyntax() string {
 	return fmt.Sprintf("To approve, read the changes and the digest in %s, and then run: %s",
-		r.kubectlDescribe(), wording.VoteCommand(r.new, "DIGEST"))
+		r.kubectlDescribe(), r.kubectlShorthand(v1alpha2.ApproveAnnotation, "DIGEST"))
 }
 
 // guessesApproval reports whether a user adds an annotation such as approved=true by hand.
 func (r *request) guessesApproval() bool {
-	if fieldManagerOf(r.req) != "kubectl-annotate" {
+	if !isAnnotate(r.req) {
 		return false
 	}
 	for key := range r.new.Annotations {
@@ -72,7 +71,7 @@ func (r *request) guessesApproval() bool {
 // warnOfUncountedVote warns an approver who repeats a vote that no longer counts. The request changes nothing then, so
 // kubectl reports success. Helm sends such a request too, when it upgrades only the other objects of a chart.
 func (r *request) warnOfUncountedVote() {
-	if fieldManagerOf(r.req) != "kubectl-annotate" {
+	if !isAnnotate(r.req) {
 		return
 	}
 	if r.specChanged || !maps.Equal(r.old.Annotations, r.new.Annotations) || !maps.Equal(r.old.Labels, r.new.Labels) {
@@ -84,7 +83,7 @@ func (r *request) warnOfUncountedVote() {
 		return
 	}
 	key := v1alpha2.VotePrefix + suffix
-	advice := "first withdraw the vote: " + r.kubectlAnnotate(key+"-")
+	advice := "run: " + receipt.RepeatVoteCommand(r.old, suffix)
 	candidate := r.old.Status.Candidate
 	if candidate != nil && candidate.Digest != "" && !strings.HasSuffix(r.old.Annotations[key], candidate.Digest) {
 		advice = "first review the current candidate: " + r.kubectlDescribe()

@@ -5,7 +5,7 @@
 // that Releases use. A stored object does not show who wrote it. Only admission sees the user of a request,
 // so the webhook signs who approved, rejected or changed something. For example, when a user runs
 //
-//	kubectl annotate release shop approvals.countersign.dev/alice="sha256:..."
+//	kubectl annotate release shop countersign.dev/approve="sha256:..."
 //
 // the webhook checks whether this user can approve the candidate. If so, it adds a signature to the Release. If
 // not, it denies the request and says what to do instead. Start with Webhook.stepsFor, which lists the steps
@@ -196,6 +196,7 @@ func (w *Webhook) reviewRelease(ctx context.Context, req admission.Request) (adm
 	if err := w.checkScope(r); err != nil {
 		return responseForError(err, http.StatusForbidden, "Error")
 	}
+	sentAnnotations := r.new.Annotations
 	steps, err := w.stepsFor(ctx, r)
 	if err != nil {
 		return responseForError(err, http.StatusInternalServerError, "Error")
@@ -207,7 +208,7 @@ func (w *Webhook) reviewRelease(ctx context.Context, req admission.Request) (adm
 	}
 
 	operations := slices.Concat(
-		patchAnnotations(r.new.Annotations, r.annotations),
+		patchAnnotations(sentAnnotations, r.annotations),
 		w.ensureFinalizer(r),
 		defaultReplicas(r),
 		labelReferences(r),
@@ -261,6 +262,10 @@ func (w *Webhook) stepsFor(ctx context.Context, r *request) ([]reviewStep, error
 		return []reviewStep{w.checkSpec, concurrently(w.checkRights, w.checkReleaseCount), w.restoreRelease}, nil
 	}
 	return []reviewStep{
+		// Which statement does the user make?
+		expandShorthand,
+		recognizeSignedVote,
+
 		// May this user write this spec?
 		w.checkSpec,
 		concurrently(w.checkRights, w.checkTakeovers, w.checkReleaseCount, w.checkRename, w.checkReplacement, w.limitRestores),

@@ -3,17 +3,17 @@
 
 package approval
 
-import "strings"
+import (
+	"strconv"
+	"strings"
+)
 
 // maxSuffixLength is the longest suffix that Kubernetes accepts, because it is the name part of an annotation
 // key.
 const maxSuffixLength = 63
 
-// anySuffix is a placeholder for users whose name gives no free suffix.
-const anySuffix = "my-name"
-
 // SuggestSuffix suggests a free suffix for a user's first vote, based on their name. The suffix never proves who
-// voted.
+// voted. If the name gives no free suffix, the result is user-1, user-2, and so on.
 func SuggestSuffix(user string, taken func(suffix string) bool) string {
 	name, _, _ := strings.Cut(user, "@")
 	for _, candidate := range []string{name, user} {
@@ -23,7 +23,11 @@ func SuggestSuffix(user string, taken func(suffix string) bool) string {
 			return suffix
 		}
 	}
-	return anySuffix
+	for number := 1; ; number++ {
+		if suffix := "user-" + strconv.Itoa(number); !taken(suffix) {
+			return suffix
+		}
+	}
 }
 
 func suffixCharacter(c rune) rune {

@@ -4,7 +4,6 @@
 package main
 
 import (
-	"fmt"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -169,13 +168,12 @@ func (d *demo) showVersions(t framework.T, service, version string) {
 	}
 }
 
-func (d *demo) approvalArgs(approver, digest string) []string {
-	annotation := fmt.Sprintf("%s%s=%s", v1alpha2.VotePrefix, approver, digest)
-	return []string{"annotate", "release", d.Name, "-n", d.Namespace, "--overwrite", annotation}
+func (d *demo) approvalArgs(digest string) []string {
+	return []string{"annotate", "release", d.Name, "-n", d.Namespace, v1alpha2.ApproveAnnotation + "=" + digest}
 }
 
 func (d *demo) approveWithKubectl(t framework.T, user, digest string) {
-	d.Kubectl(t, user, d.approvalArgs(user, digest)...)
+	d.Kubectl(t, user, d.approvalArgs(digest)...)
 }
 
 func (d *demo) showRelease(t framework.T, flags ...string) {

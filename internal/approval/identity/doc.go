@@ -14,7 +14,7 @@
 // Logins say which requests prove a personal login. Without that proof, a user who may impersonate
 // others could vote in their name:
 //
-//	kubectl --as alice@example.com annotate release shop approvals.countersign.dev/alice=...
+//	kubectl --as alice@example.com annotate release shop countersign.dev/approve=...
 //
 // The proof is an entry in the extra information of the user (kubectl auth whoami). Only the
 // authenticator of the API server adds such entries.

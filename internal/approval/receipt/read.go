@@ -77,6 +77,22 @@ func (k Kind) SuffixOf(rel *v1alpha2.Release, user string) (suffix string, owns 
 	return "", false
 }
 
+// SuffixFor returns the suffix for a user's statement on a digest or an ID. That is the one that the user owns, or else a free one.
+func (k Kind) SuffixFor(rel *v1alpha2.Release, user, subject string) string {
+	for _, suffix := range Suffixes(rel.Annotations, k.ReceiptPrefix) {
+		text := rel.Annotations[k.ReceiptPrefix+suffix]
+		isForOtherSubject := k.KeyPerSubject && approval.IsObsoleteReceipt(text, subject)
+		if owner, named := Owner(text); named && owner == user && !isForOtherSubject {
+			return suffix
+		}
+	}
+	return approval.SuggestSuffix(user, func(suffix string) bool {
+		_, hasStatement := rel.Annotations[k.Prefix+suffix]
+		_, hasReceipt := rel.Annotations[k.ReceiptPrefix+suffix]
+		return hasStatement || hasReceipt
+	})
+}
+
 // verifyStatement compares the statement that an annotation claims with the receipt under the same key. It returns the
 // signed statement if both match. Otherwise it returns the claimed statement and an error.
 //
@@ -125,9 +141,7 @@ func verifyStatement(rel *v1alpha2.Release, kind Kind, cluster string, claimed S
 func Votes(rel *v1alpha2.Release, cluster string, v *Verifier) (votes []approval.Vote) {
 	for _, c := range Read(rel, Vote, cluster, v) {
 		if c.Err != nil && !errors.As(c.Err, new(approval.Explanation)) {
-			// The webhook signs only changes, so the user has to remove the annotation first.
-			withdraw := wording.AnnotateCommand(rel, Vote.Prefix+c.Suffix+"-")
-			c.Err = approval.Explanation{Reason: c.Err.Error(), Advice: "to vote again, first withdraw the vote", Command: withdraw}
+			c.Err = approval.Explanation{Reason: c.Err.Error(), Advice: "to vote again, run", Command: RepeatVoteCommand(rel, c.Suffix)}
 		}
 		votes = append(votes, approval.Vote{
 			Suffix:    c.Suffix,
@@ -142,6 +156,15 @@ func Votes(rel *v1alpha2.Release, cluster string, v *Verifier) (votes []approval
 		})
 	}
 	return votes
+}
+
+// RepeatVoteCommand returns the kubectl command that repeats the approval or rejection under a key. It has a placeholder for the
+// digest, because any user can write an unsigned vote.
+func RepeatVoteCommand(rel *v1alpha2.Release, suffix string) string {
+	if strings.HasPrefix(rel.Annotations[Vote.Prefix+suffix], v1alpha2.RejectPrefix) {
+		return wording.ShorthandCommand(rel, v1alpha2.RejectAnnotation, "DIGEST")
+	}
+	return wording.ShorthandCommand(rel, v1alpha2.ApproveAnnotation, "DIGEST")
 }
 
 // BreakGlassRequests returns the break-glass requests on a Release.

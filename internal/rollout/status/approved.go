@@ -12,6 +12,7 @@ import (
 	"github.com/countersign/countersign/internal/approval/authors"
 	"github.com/countersign/countersign/internal/rollout/text"
 	"github.com/countersign/countersign/internal/summary"
+	"github.com/countersign/countersign/internal/text/wording"
 	"github.com/countersign/countersign/internal/workload/servicespec"
 )
 
@@ -122,7 +123,7 @@ func (r *report) reviewPendingCondition() condition {
 		reason = v1alpha2.ReasonReviewOverdue
 	}
 	first := r.status.BreakGlassReviews[0]
-	command := r.in.AnnotateCommand(v1alpha2.ReviewPrefix + "$USER='" + first.ID + ";VERDICT'")
+	command := wording.ShorthandCommand(&r.in.Release, v1alpha2.ReviewAnnotation, "'"+first.ID+";VERDICT'")
 	next := "An approver who did not change the revision runs this, with the verdict justified or unjustified: " + command
 	subject := approval.Subject{Authors: first.Authors, People: r.in.People}
 	if nobody := approval.WhyNobodyCanReview(r.in.Policies, subject, first.Users()); nobody.Reason != "" {

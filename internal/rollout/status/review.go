@@ -44,8 +44,8 @@ func (r *report) review() *v1alpha2.ReviewStatus {
 	release := &r.in.Release
 	review := &v1alpha2.ReviewStatus{
 		Approvers:     text.Sentences(r.status.MissingApprovals, r.exclusionsNote()),
-		ToApprove:     wording.VoteCommand(release, after.Digest),
-		ToReject:      wording.VoteCommand(release, v1alpha2.RejectPrefix+after.Digest),
+		ToApprove:     wording.ShorthandCommand(release, v1alpha2.ApproveAnnotation, after.Digest),
+		ToReject:      wording.ShorthandCommand(release, v1alpha2.RejectAnnotation, after.Digest),
 		ToSeeFullDiff: r.diffCommand(before, after),
 	}
 

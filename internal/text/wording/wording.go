@@ -32,10 +32,10 @@ func AnnotateCommand(rel *v1alpha2.Release, assignment string) string {
 	return fmt.Sprintf("kubectl annotate release %s -n %s --overwrite %s", rel.Name, rel.Namespace, assignment)
 }
 
-// VoteCommand returns the kubectl command for an approval or a rejection. The shell supplies the name in the annotation key, which only
-// has to differ between approvers, so the command works as it is.
-func VoteCommand(rel *v1alpha2.Release, value string) string {
-	return AnnotateCommand(rel, v1alpha2.VotePrefix+"$USER="+value)
+// ShorthandCommand returns the kubectl command for an annotation that is never stored, such as [v1alpha2.ApproveAnnotation]. The command
+// is the same for every user. The caller quotes the value.
+func ShorthandCommand(rel *v1alpha2.Release, key, value string) string {
+	return fmt.Sprintf("kubectl annotate release %s -n %s %s=%s", rel.Name, rel.Namespace, key, value)
 }
 
 // Plural returns a number with its noun, for example 1 Release or 2 Releases.
