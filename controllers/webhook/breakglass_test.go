@@ -23,8 +23,8 @@ const (
 	reviewReceipt     = v1alpha2.ReviewReceiptPrefix
 	erin              = "erin@corp"
 	inc               = candidate + ";INC-1;checkout is down"
-	breakGlassRun     = "kubectl annotate release shop -n shop --overwrite break-glass.countersign.dev/$USER='DIGEST;TICKET;REASON'"
-	reviewRun         = "kubectl annotate release shop -n shop --overwrite reviews.countersign.dev/$USER='ID;VERDICT;COMMENT'"
+	breakGlassRun     = "kubectl annotate release shop -n shop countersign.dev/break-glass='DIGEST;TICKET;REASON'"
+	reviewRun         = "kubectl annotate release shop -n shop countersign.dev/review='ID;VERDICT;COMMENT'"
 	onCallGroup       = "oidc:sre-oncall"
 )
 

@@ -54,7 +54,7 @@ func TestComments(t *testing.T) {
 		"Owner":               {reason: "voters can comment on their vote", was: mine, change: say("tested on stage, \u00fc \u2713"), want: map[string]string{comment + "bob": "tested on stage"}},
 		"Withdrawn":           {reason: "a withdrawn vote can have a comment", was: stored(t, voted(t, "bob", qa, "withdrawn")), change: say("why"), want: map[string]string{comment + "bob": "why"}},
 		"Remove":              {reason: "voters can remove their comment", was: mine, change: drop(comment + "bob"), want: map[string]string{comment + "bob": "-"}},
-		"Foreign":             {reason: "other users cannot write the comment", by: person(carol), was: mine, change: say("x"), refused: "Comment", says: []string{`the vote "bob" belongs to ` + qa, "kubectl annotate release shop -n shop --overwrite comments.approvals.countersign.dev/$USER=TEXT"}},
+		"Foreign":             {reason: "other users cannot write the comment", by: person(carol), was: mine, change: say("x"), refused: "Comment", says: []string{`the vote "bob" belongs to ` + qa, "kubectl annotate release shop -n shop countersign.dev/approve=DIGEST countersign.dev/comment=TEXT"}},
 		"ForeignDrop":         {reason: "other users cannot remove the comment", by: person(carol), was: mine, change: drop(comment + "bob"), warns: "only " + qa + " can remove it", want: map[string]string{comment + "bob": "="}},
 		"NoVote":              {reason: "a comment needs a vote", change: say("x"), refused: "Comment", says: []string{`there is no vote "bob"`}},
 		"NoVoteDrop":          {reason: "nobody can remove a comment without a vote", was: stored(t, say("x")), change: drop(comment + "bob"), warns: "because only an unknown user can remove it", want: map[string]string{comment + "bob": "="}},

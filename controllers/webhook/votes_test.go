@@ -33,7 +33,7 @@ func TestCastVotes(t *testing.T) {
 			was: stored(t, voted(t, "bob", qa, candidate), func(rel *v1alpha2.Release) {
 				rel.Status.Votes = []v1alpha2.VoteStatus{{Key: "bob", Message: "it has expired"}}
 			}),
-			warns: "your vote does not count: it has expired. To vote again, first withdraw the vote: kubectl annotate release shop -n shop --overwrite approvals.countersign.dev/bob-"},
+			warns: "your vote does not count: it has expired. To vote again, run: kubectl annotate release shop -n shop countersign.dev/approve=DIGEST"},
 		"Outdated": {reason: "sec/240: somebody who repeats a vote on an earlier revision learns how to vote on the current one", change: func(*v1alpha2.Release) {},
 			was: stored(t, voted(t, "bob", qa, another), func(rel *v1alpha2.Release) {
 				rel.Status.Votes = []v1alpha2.VoteStatus{{Key: "bob", Message: "it is for another revision"}}
@@ -116,9 +116,9 @@ func TestAnnotationKeys(t *testing.T) {
 	cast := set(vote+"bob", candidate)
 	cases(t, map[string]write{
 		"Foreign": {reason: "sec/02: the slot belongs to another user", was: foreign, change: set(vote+"bob", reject), refused: "Slot",
-			says: []string{`The vote "bob" belongs to ` + carol, "kubectl annotate release shop -n shop --overwrite approvals.countersign.dev/$USER=reject:DIGEST"}},
+			says: []string{`The vote "bob" belongs to ` + carol, "kubectl annotate release shop -n shop countersign.dev/reject=DIGEST"}},
 		"ForeignMalformed": {reason: "the suggested command is valid even if the vote is not", was: foreign, change: set(vote+"bob", "yes"), refused: "Slot",
-			says: []string{"kubectl annotate release shop -n shop --overwrite approvals.countersign.dev/$USER=DIGEST"}},
+			says: []string{"kubectl annotate release shop -n shop countersign.dev/approve=DIGEST"}},
 		"ForeignWithdrawn": {reason: "the slot still belongs to another user after a withdrawal", was: stored(t, voted(t, "bob", carol, "withdrawn")), change: cast, refused: "Slot"},
 		"Unreadable": {reason: "nobody can take a slot with an unreadable receipt", was: stored(t, set(voteReceipt+"bob", "v1 ?")), change: cast, refused: "Slot",
 			says: []string{"belongs to an unknown user"}},
@@ -127,7 +127,7 @@ func TestAnnotationKeys(t *testing.T) {
 		"DamagedSecond": {reason: "a slot with a damaged receipt counts as the user's slot", was: stored(t, set(voteReceipt+"bobby", "v1 "+qa+" x")), change: cast, refused: "SecondSlot"},
 		"EmptyReceipt":  {reason: "an empty receipt is unreadable", was: stored(t, set(voteReceipt+"bob", "")), change: cast, refused: "Slot"},
 		"Second": {reason: "each user has only one slot", was: stored(t, voted(t, "bobby", qa, "withdrawn")), change: cast, refused: "SecondSlot",
-			says: []string{`You already have the vote "bobby"`, "kubectl annotate release shop -n shop --overwrite approvals.countersign.dev/bobby=DIGEST"}},
+			says: []string{`You already have the vote "bobby"`, "kubectl annotate release shop -n shop countersign.dev/approve=DIGEST"}},
 		"Unowned": {reason: "a vote without a receipt does not reserve the slot", was: stored(t, set(vote+"bob", another)), change: cast, check: counts("bob=" + qa + " approve")},
 		"Last":    {reason: "the last free slot can be used", was: crowd(31), change: cast, warns: "it is recorded, but each rule that accepts this approver was already satisfied", want: map[string]string{voteReceipt + "bob": "v1 " + qa}},
 		"TooMany": {reason: "sec/29: all 32 slots are taken", was: crowd(32), change: cast, refused: "TooManySlots", says: []string{"has 32 votes, which is the limit"}},
@@ -150,7 +150,7 @@ func TestWithdrawals(t *testing.T) {
 			warns: "you cannot withdraw it and change the spec in one request", want: kept},
 		"WithReplicas": {reason: "a vote cannot be withdrawn together with any change of the spec", was: mine, change: both(drop(vote+"bob"), scaled), warns: `The vote "bob" was kept`, want: kept},
 		"Other": {reason: "sec/36: other users cannot remove a vote", by: person(carol), was: mine, change: drop(vote + "bob"),
-			warns: "only " + qa + " can withdraw it: kubectl annotate release shop -n shop --overwrite approvals.countersign.dev/bob-", want: kept, check: counts("bob=" + qa + " approve")},
+			warns: "only " + qa + " can withdraw it: kubectl annotate release shop -n shop countersign.dev/withdraw=DIGEST", want: kept, check: counts("bob=" + qa + " approve")},
 		"OtherWithReceipt": {reason: "other users cannot remove a vote with its receipt", by: person(carol), was: mine, change: drop(vote+"bob", voteReceipt+"bob"), warns: "only " + qa, want: kept},
 		"OnlyReceipt":      {reason: "voters cannot remove their receipt", was: mine, change: drop(voteReceipt + "bob"), warns: "receipt", want: kept},
 		"ForgedWithdrawal": {reason: "the webhook writes the receipt of a withdrawal", was: mine, change: both(drop(vote+"bob"), set(voteReceipt+"bob", "v1 "+carol+" withdrawn x")),

@@ -15,7 +15,8 @@ func TestSuggestSuffix(t *testing.T) {
 		{"alice@example.com", "", "alice"},
 		{"alice@example.com", "alice", "alice-example.com"},
 		{"oidc:alice", "", "oidc-alice"},
-		{"-.-", "", "my-name"},
+		{"-.-", "", "user-1"},
+		{"-.-", "user-1", "user-2"},
 		{strings.Repeat("a", 62) + "-b", "", strings.Repeat("a", 62)},
 	} {
 		if got := approval.SuggestSuffix(row.user, func(suffix string) bool { return suffix == row.taken }); got != row.want {

@@ -81,7 +81,7 @@ func TestBreakGlass(t *testing.T) {
 		t.Errorf("to be reviewed are %+v", r)
 	}
 	w.wantsCondition(v1alpha2.ConditionReviewPending, metav1.ConditionTrue, v1alpha2.ReasonReviewPending)
-	if m := w.condition(v1alpha2.ConditionReviewPending).Message; !strings.Contains(m, "reviews.countersign.dev/$USER='"+r[0].ID+";VERDICT'") {
+	if m := w.condition(v1alpha2.ConditionReviewPending).Message; !strings.Contains(m, "countersign.dev/review='"+r[0].ID+";VERDICT'") {
 		t.Errorf("the message is %q", m)
 	}
 }

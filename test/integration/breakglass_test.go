@@ -43,7 +43,7 @@ func TestBreakGlass(t *testing.T) {
 		framework.ExpectDenied(t, "the author", s.breakGlass(t, "dev", digest+";INC-1;x"), email("dev"))
 		framework.ExpectDenied(t, "a person who is not on call", s.breakGlass(t, "alice", digest+";INC-1;x"), "You cannot use break-glass",
 			"sre-oncall")
-		framework.ExpectDenied(t, "no ticket", s.breakGlass(t, "erin", digest+";;x"), "no ticket", "break-glass.countersign.dev/$USER='DIGEST;TICKET;REASON'")
+		framework.ExpectDenied(t, "no ticket", s.breakGlass(t, "erin", digest+";;x"), "no ticket", "countersign.dev/break-glass='DIGEST;TICKET;REASON'")
 		framework.ExpectDenied(t, "another digest", s.breakGlass(t, "erin", digestTwo+";INC-1;x"), "which is not the current candidate")
 		framework.ExpectDenied(t, "mallory impersonates alice", s.breakGlass(t, "mallory as alice", digest+";INC-1;x"), "--as")
 		framework.ExpectDenied(t, "a forged receipt",

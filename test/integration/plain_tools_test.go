@@ -117,7 +117,7 @@ func TestApprovingWithKubectlAlone(t *testing.T) {
 	}
 	s.says(t, "alice", review.ToSeeFullDiff, false, "-    LEVEL: quiet", "+    LEVEL: verbose", "demoapp:v2")
 
-	const syntax = "--overwrite approvals.countersign.dev/$USER=DIGEST"
+	const syntax = "countersign.dev/approve=DIGEST"
 	for _, guess := range []string{"approved=true", "approvals.countersign.dev/alice=true", "approvals.countersign.dev/alice=" + digest[:19]} {
 		if out := s.says(t, "alice", "kubectl annotate release shop --overwrite "+guess, false, syntax); strings.Contains(out, "countersign-release-author") {
 			t.Errorf("%s gets the advice to ask for more permissions", guess)

@@ -97,7 +97,7 @@ func TestVotesNeedAValidReceipt(t *testing.T) {
 func TestAdviceOnUnprovenVotes(t *testing.T) {
 	rel := shop(t)
 	delete(rel.Annotations, v1alpha2.ReceiptPrefix+"alice")
-	const want = "to vote again, first withdraw the vote: kubectl annotate release shop -n shop --overwrite approvals.countersign.dev/alice-"
+	const want = "to vote again, run: kubectl annotate release shop -n shop countersign.dev/approve=DIGEST"
 	if got := Votes(rel, "c1", trusting())[0].Invalid; !strings.HasSuffix(got, want) {
 		t.Errorf("got %q", got)
 	}
