@@ -95,7 +95,7 @@ func (tc write) judge(t *testing.T, w *Webhook, req admission.Request) {
 // approvesNothing checks that no command in a message votes on a revision, uses break-glass for it or reviews it.
 func approvesNothing(t *testing.T, message string) {
 	t.Helper()
-	if regexp.MustCompile(`(approvals|break-glass|reviews)\.countersign\.dev/\S+="?(reject:)?(sha256:|\$\()`).MatchString(message) {
+	if regexp.MustCompile(`countersign\.dev/\S+=["']?(reject:)?(sha256:|\$\()`).MatchString(message) {
 		t.Errorf("a command approves a revision that the user has not named: %q", message)
 	}
 }

@@ -22,7 +22,7 @@ func (s *shop) shell(t *testing.T, user, line string) (string, error) {
 	t.Helper()
 	kubectl := s.KubectlCommand(user, "--namespace", s.Namespace, "--cache-dir", t.TempDir())
 	script := fmt.Sprintf("kubectl() { %s %s \"$@\" 2>&1; }; %s", kubectl.Path, strings.Join(kubectl.Args, " "), line)
-	return s.TryExec(t, framework.Command{Path: "bash", Args: []string{"-c", script}, Env: append(kubectl.Env, "USER="+user)})
+	return s.TryExec(t, framework.Command{Path: "bash", Args: []string{"-c", script}, Env: append(kubectl.Env, "USER=ubuntu")})
 }
 
 // says runs a command line, and compares its result and its output.
@@ -125,7 +125,19 @@ func TestApprovingWithKubectlAlone(t *testing.T) {
 	}
 	s.says(t, "dev", "kubectl annotate release shop approved=true", true, "This annotation approves nothing", syntax)
 
+	s.says(t, "dev", review.ToApprove, false, "You changed this release")
+	s.says(t, "alice", `kubectl patch release shop --type=merge -p '{"metadata":{"annotations":{"countersign.dev/approve":"`+digest+`"}}}'`, false,
+		"only with the command annotate")
+
+	const receiptOfAlice = "receipts.approvals.countersign.dev/alice"
+	s.says(t, "alice", review.ToApprove+" countersign.dev/comment=CHG-1", true)
+	s.says(t, "alice", "kubectl annotate release shop countersign.dev/withdraw="+digest, true)
+	s.says(t, "alice", review.ToApprove+" countersign.dev/comment=CHG-1", true)
+	signed := s.Release(t).Annotations[receiptOfAlice]
 	s.says(t, "alice", review.ToApprove, true)
+	if annotations := s.Release(t).Annotations; annotations[receiptOfAlice] == signed || annotations[v1alpha2.ApproveAnnotation] != "" {
+		t.Errorf("after a repeated approval, the annotations are %v", annotations)
+	}
 	s.says(t, "bob", review.ToApprove, true)
 	s.AwaitActive(t, digest)
 	toRollBack := s.AwaitStable(t).Status.ToRollBack

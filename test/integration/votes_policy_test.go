@@ -293,6 +293,7 @@ func annotationKeyRules() []rule {
 		refused: []attempt{
 			{what: "mallory votes in alice's slot", who: "mallory", on: "releases/shop", change: cast("alice", mallory, "reject:"+digestOne)},
 			{what: "mallory withdraws alice's vote", who: "mallory", on: "releases/shop", change: withdraw("alice", mallory)},
+			{what: "mallory signs alice's vote", who: "mallory", on: "releases/shop", change: receipt("alice", mallory, digestOne)},
 		},
 		admitted: []attempt{{what: "alice changes her vote", who: "alice", on: "releases/shop", change: cast("alice", alice, "reject:"+digestOne)}},
 	}, {
@@ -311,7 +312,11 @@ func annotationKeyRules() []rule {
 			{what: "alice's receipt changed", who: "alice", on: "releases/shop", change: receipt("alice", alice, "withdrawn")},
 			{what: "alice's receipt removed", who: "mallory", on: "releases/shop", change: annotate("receipts.approvals.countersign.dev/alice", "")},
 		},
-		admitted: []attempt{{what: "a receipt with its vote", who: "bob", on: "releases/shop", change: cast("bob", bob, digestOne)}},
+		admitted: []attempt{
+			{what: "a receipt with its vote", who: "bob", on: "releases/shop", change: cast("bob", bob, digestOne)},
+			{what: "a new receipt for alice's vote", who: "alice", on: "releases/shop",
+				change: annotate("receipts.approvals.countersign.dev/alice", "v1 "+alice+" "+digestOne+" again")},
+		},
 	}, {
 		says: " is not on a vote of ",
 		refused: []attempt{

@@ -130,6 +130,14 @@ func writesRules() []rule {
 		},
 		admitted: []attempt{{what: "256 people with 2 accounts each", who: "admin", on: "approvalpolicies/staffed", change: staffed(256, 2)}},
 	}, {
+		policy: votesPolicy, says: "The webhook countersign did not process your vote", row: "sec/1014",
+		refused: []attempt{
+			{what: "a stored approval", who: "dev", on: "releases/shop", change: annotate("countersign.dev/approve", digestOne)},
+			{what: "a stored break-glass", who: "dev", on: "releases/shop", change: annotate("countersign.dev/break-glass", digestOne+";a;b")},
+		},
+		admitted: []attempt{{what: "an annotation of another project", who: "dev", on: "releases/shop",
+			change: annotate("example.com/approve", "x")}},
+	}, {
 		policy: votesPolicy, says: "Countersign does not know the annotation ", row: "sec/106",
 		refused: []attempt{
 			{what: "an unknown annotation under countersign.dev", who: "dev", on: "releases/shop", change: annotate("x.countersign.dev/1", "x")},

@@ -34,7 +34,8 @@ func TestNoActionVotes(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, key := range []string{"approvals.countersign.dev", "break-glass.countersign.dev", "reviews.countersign.dev"} {
+	for _, key := range []string{"approvals.countersign.dev", "break-glass.countersign.dev", "reviews.countersign.dev",
+		"countersign.dev/approve", "countersign.dev/reject", "countersign.dev/break-glass", "countersign.dev/review"} {
 		if strings.Contains(string(text), key) {
 			t.Errorf("a script writes %s", key)
 		}

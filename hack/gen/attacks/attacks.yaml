@@ -318,6 +318,11 @@ rules:
     attack: restores an approval that was replaced by a veto, while Countersign is not installed
     outcome: Kubernetes deletes the keys with the installation, so earlier votes do not count
     defense: controllers/signingkey
+  - id: sec/1014
+    attacker: author
+    attack: puts the annotation countersign.dev/approve into a manifest or a Release, so that the next person who writes it approves
+    outcome: the webhook accepts it only from kubectl annotate, and a policy denies a Release that would store it
+    defense: controllers/webhook
 
 - rule: Only the approver can withdraw their approval or rejection, and a veto cannot be suppressed.
   attacks:

@@ -35,7 +35,7 @@ release() {
 agree() {
   digest=$(kubectl --context admin -n "$namespace" get release shop -o jsonpath='{.status.candidate.digest}') || return
   for person in alice bob; do
-    kubectl --context "$person" -n "$namespace" annotate release shop --overwrite "approvals.countersign.dev/$person=$digest" || return
+    kubectl --context "$person" -n "$namespace" annotate release shop "countersign.dev/approve=$digest" || return
   done
   kubectl --context admin -n "$namespace" wait release shop --for=jsonpath='{.status.active.digest}'="$digest" --timeout=60s
 }
