@@ -13,14 +13,14 @@ import (
 
 var phaseLabel = regexp.MustCompile(`<text class="phase"[^>]*>([^<]*)</text>`)
 
-// TestPicture checks that the diagram in docs/concepts/terminology.md has all phases, and no others.
+// TestPicture checks that the diagram in docs/concepts/how-it-works.md has all phases, and no others.
 func TestPicture(t *testing.T) {
-	page, err := os.ReadFile(filepath.Join(root, "docs", "concepts", "terminology.md"))
+	page, err := os.ReadFile(filepath.Join(root, "docs", "concepts", "how-it-works.md"))
 	if err != nil {
 		t.Fatal(err)
 	}
 	if !strings.Contains(string(page), "(../images/phases.svg)") {
-		t.Fatal("docs/concepts/terminology.md does not show docs/images/phases.svg")
+		t.Fatal("docs/concepts/how-it-works.md does not show docs/images/phases.svg")
 	}
 	diagram, err := os.ReadFile(filepath.Join(root, "docs", "images", "phases.svg"))
 	if err != nil {
