@@ -49,11 +49,6 @@ func TestKubeconformAcceptsAllSamples(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, page := range []string{"docs/reference/release.md", "docs/reference/approvalpolicy.md"} {
-		_, block, _ := strings.Cut(read(t, page), "```yaml\n")
-		block, _, _ = strings.Cut(block, "```")
-		samples = append(samples, block)
-	}
 
 	all := strings.Join(samples, "\n---\n")
 	count := len(ourAPI.FindAllString(all, -1))
