@@ -114,9 +114,6 @@ const (
 	// GovernedLabel, with the value "true" on a namespace, makes the admission policies guard its
 	// objects, and the webhook record who changes them. Any user may add it, and only the operator
 	// removes it.
-	//
-	// Version 0.3.0 used another key. If a user applies this version over it, the API server rejects the CRDs and accepts the
-	// policies. A policy whose paramKind is not served denies all Pods and endpoints, so it must not match those namespaces.
 	GovernedLabel = "admission.countersign.dev/governed"
 	// ConfigAuthorsAnnotation, on a ConfigMap, Secret or Deployment, is the signed record of its
 	// changes.

@@ -11,10 +11,8 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/runtime"
 	utilruntime "k8s.io/apimachinery/pkg/util/runtime"
-	"k8s.io/client-go/discovery"
 	clientgoscheme "k8s.io/client-go/kubernetes/scheme"
 	"k8s.io/client-go/rest"
 	"k8s.io/client-go/tools/leaderelection/resourcelock"
@@ -78,9 +76,6 @@ func newProcess(ctx context.Context, o Options, stop context.CancelCauseFunc) (*
 	p.config.Wrap(memsize.LimitResponses)
 	p.config.Wrap(func(next http.RoundTripper) http.RoundTripper { return caches.RestoreDetector{Next: next, Stop: stop} })
 
-	if err := rejectOldCRDs(p.config); err != nil {
-		return nil, err
-	}
 	if p.direct, err = client.New(p.config, client.Options{Scheme: p.scheme}); err != nil {
 		return nil, fmt.Errorf("connect to the cluster: %w", err)
 	}
@@ -103,25 +98,6 @@ func (p *process) findScope(ctx context.Context) (scope.Scope, error) {
 		ctrl.Log.Info("Skipping namespaces without permissions. Restore their RoleBindings, and restart", "namespaces", denied)
 	}
 	return permitted, err
-}
-
-// rejectOldCRDs returns an error if this version was applied over 0.3.0. The new Pods then never become ready, so the
-// rolling update keeps the old ones.
-func rejectOldCRDs(config *rest.Config) error {
-	apis, err := discovery.NewDiscoveryClientForConfig(config)
-	if err != nil {
-		return fmt.Errorf("connect to the cluster: %w", err)
-	}
-	_, err = apis.ServerResourcesForGroupVersion("countersign.dev/v1alpha1")
-	if apierrors.IsNotFound(err) {
-		return nil
-	}
-	if err != nil {
-		return fmt.Errorf("look up the API versions of the cluster: %w", err)
-	}
-	return errors.New("the cluster has the CRDs of Countersign 0.3.0 or earlier, which this version cannot upgrade. " +
-		"The gate is off, and Services cannot be changed. Apply the earlier version again now, " +
-		"and then follow docs/operations/migration.md")
 }
 
 // clusterID returns the UID of namespace kube-system. It is part of each digest and signature, so

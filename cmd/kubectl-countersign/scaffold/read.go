@@ -50,7 +50,7 @@ func (m Manifests) Find(kind, name string) Object {
 	return nil
 }
 
-// releaseName returns the name of the only Release in the manifests, whatever its API version, or an empty string.
+// releaseName returns the name of the only Release in the manifests, or an empty string.
 func (m Manifests) releaseName() string {
 	releases := slices.DeleteFunc(slices.Clone(m), func(object Object) bool {
 		return object.GetObjectKind().GroupVersionKind().GroupKind() != v1alpha2.GroupVersion.WithKind("Release").GroupKind()

@@ -159,11 +159,6 @@ func TestWrite(t *testing.T) {
 		{name: "no common prefix", input: deployment("mail") + api, has: "metadata:\n  name: shop-api\n"},
 		{name: "another name", input: shop, options: Options{Name: "store"}, has: "metadata:\n  name: store"},
 		{name: "existing Release", input: shop + existingRelease("{name: shop}"), has: "metadata:\n  name: store"},
-		{
-			name:  "Release of version 0.3.0",
-			input: shop + manifest("countersign.dev/v1alpha1", "Release", "name: store", "workloadRef: {name: shop}"),
-			has:   "metadata:\n  name: store",
-		},
 		{name: "nothing to run", input: "# a comment\n" + service("shop", "shop"), has: "no Deployment and no CronJob"},
 		{name: "invalid manifest", input: shop + deploymentWith("mail", "replicas: many", ""), has: "document 3"},
 		{name: "List", input: "kind: List\nitems: [{apiVersion: batch/v1, kind: CronJob, metadata: {name: a}}]", has: "{name: a, kind: CronJob}"},

@@ -509,10 +509,7 @@ func TestWrongValues(t *testing.T) {
 		"logLevel: loud":                                "/logLevel",
 		"podDisruptionBudget: {enabled: 'yes'}":         "/podDisruptionBudget/enabled",
 		"networkPolicy: {apiServers: [kubernetes]}":     "/networkPolicy/apiServers/0",
-		"firstPolicy: {create: true}":                   "Rename firstPolicy.create to firstPolicy.enabled",
-		"dashboard: {create: false}":                    "Rename dashboard.create to dashboard.enabled",
-		"programs: '^bot-'":                             "Rename programs to automation",
-		"operator: {volumes: []}":                       "Rename operator.volumes to operator.extraVolumes",
+		"firstPolicy: {create: true}":                   "'create' not allowed",
 		"watchNamespaces: ['team-*']":                   "/watchNamespaces/0",
 		"serviceMonitor: {enabled: true, interval: 30}": "/serviceMonitor/interval",
 	} {

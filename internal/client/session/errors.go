@@ -45,8 +45,7 @@ func (s *Session) Explain(err error, verb, resource string) error {
 	switch message := err.Error(); {
 	case IsUninstalled(err):
 		return errors.New("Countersign is not installed on this cluster\n" +
-			"Install it, or choose another cluster: kubectl config get-contexts\n" +
-			"If it runs Countersign 0.3.0 or earlier, use the plugin of that version (docs/operations/migration.md)")
+			"Install it, or choose another cluster: kubectl config get-contexts")
 	case apierrors.IsUnauthorized(err) || strings.Contains(message, "getting credentials"):
 		return fmt.Errorf("%w\nLog in again, then check your user: kubectl auth whoami\nDetails: %w", ErrLogin, err)
 	case apierrors.IsForbidden(err) && isAdmissionDenial(message):

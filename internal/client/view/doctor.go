@@ -150,7 +150,6 @@ func CheckupOf(installed *Installation) Checkup {
 	c.checkRecordStore(installed.Records)
 	c.checkLogin(installed)
 	c.checkGroups(installed)
-	c.checkStaleBindings(installed)
 	c.Findings = append(c.Findings, examineWays(installed)...)
 	slices.SortStableFunc(c.Findings, func(a, b Finding) int {
 		return slices.Index(worstFirst, a.State) - slices.Index(worstFirst, b.State)

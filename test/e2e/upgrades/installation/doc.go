@@ -3,7 +3,6 @@
 
 // Package installation tests the lifecycle of Countersign itself, on a real node and under load: a Helm installation of the
 // last commit, an upgrade to this checkout, a crash of the leader, an accidental uninstallation, and a complete removal.
-// It also runs the commands of docs/operations/migration.md, and applies this checkout over version 0.3.0.
 // Another test installs it with watchNamespaces.
 //
 //	make test-e2e SUITE=upgrades/installation
