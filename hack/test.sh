@@ -15,7 +15,7 @@ cd "$(dirname "$0")/.."
 mkdir -p "${ARTIFACTS:=bin/artifacts}"
 ARTIFACTS=$(cd "$ARTIFACTS" && pwd)
 export ARTIFACTS
-gotestsum=$(go -C hack/tools/gotestsum tool -n gotestsum)
+gotestsum=$(go -C hack/tools tool -n gotestsum)
 status=0
 reports=()
 

@@ -29,7 +29,7 @@ prose_of_go() {
 }
 
 workflows() { # without shellcheck and pyflakes, so that the result is the same on each machine
-  go -C hack/tools/workflows tool actionlint -shellcheck= -pyflakes= "$PWD"/config/samples/pipelines/github/*.yaml "$PWD"/.github/workflows/*.yaml \
+  go -C hack/tools tool actionlint -shellcheck= -pyflakes= "$PWD"/config/samples/pipelines/github/*.yaml "$PWD"/.github/workflows/*.yaml \
     "$PWD"/config/samples/directory/people.yaml
   grep -qF "stage: [$(.ci/run --list | sed 's/ /, /g')]" .github/workflows/test.yaml ||
     { echo "the stages in .github/workflows/test.yaml differ from those of .ci/run"; exit 1; }
@@ -39,7 +39,7 @@ workflows() { # without shellcheck and pyflakes, so that the result is the same 
   done
 }
 
-macos() { hack/run tools/macos "${modules[@]}"; }
+macos() { hack/run verify/macos "${modules[@]}"; }
 
 api() {
   hack/gen/crd/generate.sh "$aside/crd"
@@ -64,7 +64,7 @@ lint() {
     printf 'not formatted; run gofmt -w on:\n%s\n' "$unformatted"
     exit 1
   fi
-  git ls-files --cached --others --exclude-standard '*.go' | xargs hack/run tools/style
+  git ls-files --cached --others --exclude-standard '*.go' | xargs hack/run verify/style
   for module in "${modules[@]}"; do # go vet is one of the linters
     echo "linting the module in $module"
     go -C "$module" tool -modfile="$PWD/hack/tools/lint/go.mod" golangci-lint run --config="$PWD/.golangci.yml" --allow-serial-runners ./...
@@ -90,10 +90,10 @@ awk '{ sub(/^require/, "") } $2 !~ /^v[0-9]/ { next }
   { first[$1] = $2 } END { exit differ }' go.mod hack/go.mod test/go.mod
 hack/unless-passed.sh celcost test/celcost -- go -C test/celcost vet ./...
 
-part prose_of_docs hack/tools/prose '*.md' docs
-part prose_of_go hack/tools/prose '*.go'
-part workflows hack/tools/workflows config/samples/pipelines/github config/samples/directory .github .ci 'test/e2e/*/doc.go'
-part macos hack/tools/macos hack/cluster go.mod $(git grep -lE '"syscall"|x/sys/unix|^//go:build' '*.go') # only these files depend on the system
+part prose_of_docs hack/tools/{go.mod,prose} '*.md' docs
+part prose_of_go hack/tools/{go.mod,prose} '*.go'
+part workflows hack/tools/go.mod config/samples/pipelines/github config/samples/directory .github .ci 'test/e2e/*/doc.go'
+part macos hack/verify/macos hack/cluster go.mod $(git grep -lE '"syscall"|x/sys/unix|^//go:build' '*.go') # only these files depend on the system
 part api api config/crd docs/reference/api.md hack/gen/crd hack/gen/reference/api hack/boilerplate.go.txt go.mod hack/go.mod
 part chart hack/gen/chart charts config docs/reference/helm-values.md
 

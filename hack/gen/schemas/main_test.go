@@ -19,8 +19,8 @@ const root = "../../.."
 // kubeconform validates manifests against the committed schemas. It skips built-in kinds, whose schemas it would download.
 func kubeconform(t *testing.T, manifests string) (output string, err error) {
 	t.Helper()
-	location := root + "/config/schemas/{{.Group}}/{{.ResourceKind}}_{{.ResourceAPIVersion}}.json"
-	cmd := exec.CommandContext(t.Context(), "go", "-C", root+"/hack/tools/kubeconform", "tool", "kubeconform",
+	location := "../../config/schemas/{{.Group}}/{{.ResourceKind}}_{{.ResourceAPIVersion}}.json" // relative to hack/tools
+	cmd := exec.CommandContext(t.Context(), "go", "-C", root+"/hack/tools", "tool", "kubeconform",
 		"-strict", "-summary", "-ignore-missing-schemas", "-schema-location", location)
 	cmd.Stdin = strings.NewReader(manifests)
 	out, err := cmd.CombinedOutput()

@@ -4,7 +4,7 @@
 // Command style finds two habits that make Go hard to read: an effect in the head of an if or a switch,
 // and && within || without parentheses. CONTRIBUTING.md shows what to write instead.
 //
-//	hack/run tools/style FILE...
+//	hack/run verify/style FILE...
 //
 // It reads only the product's files, and skips tools, tests and generated code.
 //

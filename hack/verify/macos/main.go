@@ -3,7 +3,7 @@
 
 // Command macos checks that the modules in the given directories have no compile errors on macOS:
 //
-//	hack/run tools/macos . hack test
+//	hack/run verify/macos . hack test
 //
 // It checks the types of their source code and tests. With GOOS=darwin, go vet would first compile all libraries
 // again, which takes many minutes with empty caches.
