@@ -37,6 +37,10 @@ workflows() { # without shellcheck and pyflakes, so that the result is the same 
     [ "$suite" = smoke ] || grep -q "SUITE=$suite" .github/workflows/scheduled.yaml ||
       { echo "no workflow runs the suite $suite; add it to .github/workflows/scheduled.yaml"; exit 1; }
   done
+  for module in $(git ls-files '*/go.mod' | xargs -n 1 dirname); do
+    grep -qxF "  - /$module" .github/dependabot.yml ||
+      { echo "nothing updates the module in $module; add it to .github/dependabot.yml"; exit 1; }
+  done
 }
 
 macos() { hack/run verify/macos "${modules[@]}"; }
@@ -92,7 +96,7 @@ hack/unless-passed.sh celcost test/celcost -- go -C test/celcost vet ./...
 
 part prose_of_docs hack/tools/{go.mod,prose} '*.md' docs
 part prose_of_go hack/tools/{go.mod,prose} '*.go'
-part workflows hack/tools/go.mod config/samples/pipelines/github config/samples/directory .github .ci 'test/e2e/*/doc.go'
+part workflows '*/go.mod' config/samples/pipelines/github config/samples/directory .github .ci 'test/e2e/*/doc.go'
 part macos hack/verify/macos hack/cluster go.mod $(git grep -lE '"syscall"|x/sys/unix|^//go:build' '*.go') # only these files depend on the system
 part api api config/crd docs/reference/api.md hack/gen/crd hack/gen/reference/api hack/boilerplate.go.txt go.mod hack/go.mod
 part chart hack/gen/chart charts config docs/reference/helm-values.md

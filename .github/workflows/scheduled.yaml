@@ -32,6 +32,7 @@ jobs:
         - {name: docs, command: make test-e2e SUITE=docs}
         - {name: seeds, command: make sim SEEDS=500}
         - {name: exhaustive, command: COUNTERSIGN_EXHAUSTIVE=1 make test FLAGS=-count=1}
+        - {name: fuzz, command: hack/fuzz.sh 60m}
         - {name: fips, command: make test SUITE=fips}
         - {name: race-unit, command: make test SUITE=race}
         - {name: race-integration, command: COUNTERSIGN_RACE=1 make test-integration}
@@ -49,3 +50,11 @@ jobs:
       with:
         name: ${{ matrix.name }}
         command: ${{ matrix.command }}
+    - if: ${{ failure() && matrix.name == 'fuzz' }}
+      uses: actions/upload-artifact@v4
+      with:
+        name: fuzz-inputs # go test saves a failing input beside its test
+        path: |
+          cmd/**/testdata/fuzz
+          controllers/**/testdata/fuzz
+          internal/**/testdata/fuzz
