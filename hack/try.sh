@@ -58,10 +58,12 @@ cp "$KUBECONFIG" bin/kubeconfig
 
 echo "--- Applying config/samples/nginx.yaml as dev"
 tries=0 # the API server can need a few seconds to reach the new webhook
-until kubectl --context dev apply -f config/samples/nginx.yaml 2>"$dir/errors"; do
+# A dry run, because the Deployment would start without approval if only its Release failed.
+until kubectl --context dev apply --dry-run=server -f config/samples/nginx.yaml >/dev/null 2>"$dir/errors"; do
   [ $((tries += 1)) -lt 30 ] || fail "$(cat "$dir/errors")"
   sleep 2
 done
+kubectl --context dev apply -f config/samples/nginx.yaml
 
 cat <<'EOT'
 

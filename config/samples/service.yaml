@@ -1,13 +1,15 @@
 # Copyright The Countersign Authors.
 # SPDX-License-Identifier: Apache-2.0
 
-# No selector: the operator sets it when the first revision is promoted.
+# An ordinary Service. The operator changes its selector, so that it routes only to approved Pods.
 apiVersion: v1
 kind: Service
 metadata:
   namespace: shop
   name: shop
 spec:
+  selector:
+    app: shop
   ports:
   - name: http
     port: 80

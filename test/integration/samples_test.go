@@ -21,7 +21,7 @@ import (
 func TestSamples(t *testing.T) {
 	plane := exclusivePool.join(t)
 	for _, o := range manifests(t, "samples") {
-		if o.GetKind() == "Release" {
+		if o.GetKind() == "Deployment" {
 			// The operator must not send checks to the address of a simulated Pod, so the Pods stay unready. They then
 			// report no image digest.
 			containers, _, _ := unstructured.NestedSlice(o.Object, "spec", "template", "spec", "containers")
@@ -32,6 +32,9 @@ func TestSamples(t *testing.T) {
 	}
 	s := plane.cluster.App(t, "shop", shopName)
 	digest := s.AwaitDigest(t)
+	if workloads := s.Release(t).Spec.Workloads; len(workloads) != 1 {
+		t.Errorf("the Release lists the workloads %v, want one Deployment as in the README", workloads)
+	}
 	s.Approve(t, "alice", digest)
 	s.Approve(t, "bob", digest)
 }

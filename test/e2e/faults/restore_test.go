@@ -63,7 +63,7 @@ func backUpDuringApproval(t *testing.T, c *framework.Cluster) framework.Backup {
 	}))
 	applySamples(t, c, framework.Admin, "namespace", "people", "policy")
 	a.AwaitGoverned(t)
-	applySamples(t, c, framework.Developer, "service")
+	c.Apply(t, framework.Developer, framework.NewService(a.Namespace, a.Name))
 	c.Kubectl(t, framework.Developer, "create", "configmap", "settings", "-n", a.Namespace, "--from-literal=COLOR=teal")
 	c.Kubectl(t, framework.Developer, "create", "secret", "generic", "db", "-n", a.Namespace, "--from-literal=PASSWORD=example")
 	a.Promote(t, "v1")

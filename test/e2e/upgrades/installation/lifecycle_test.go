@@ -66,14 +66,12 @@ func TestInstallationLifecycle(t *testing.T) {
 	}
 }
 
-// newSampleApp returns the application of config/samples.
+// newSampleApp returns an application like that of config/samples.
 func newSampleApp(t *testing.T, cluster *framework.Cluster) *framework.App {
 	defaults := []framework.ReleaseOption{
 		framework.WithReplicas(2), framework.WithObservation(20), framework.WithHTTPProbe(1), framework.WithFastHTTPChecks(),
 	}
-	app := cluster.NewApp(t, framework.AppOptions{Namespace: "shop", WithoutService: true, Defaults: defaults})
-	app.Kubectl(t, framework.Developer, "apply", "-f", "config/samples/service.yaml")
-	return app
+	return cluster.NewApp(t, framework.AppOptions{Namespace: "shop", Defaults: defaults})
 }
 
 // upgradeDuringApproval upgrades Countersign and enables the web UI while v2 has one of two approvals. It returns v2's digest.
