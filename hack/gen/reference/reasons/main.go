@@ -42,6 +42,10 @@ type entry struct {
 	run   string
 }
 
+func (e entry) needsAction() bool {
+	return !strings.HasPrefix(e.next, "nothing.")
+}
+
 func write(from, to string) error {
 	conditions, reasons, err := read(from)
 	if err != nil {
@@ -154,10 +158,17 @@ func page(conditions, reasons []entry) []byte {
 	for _, c := range conditions {
 		fmt.Fprintf(&b, "| `%s` | %s |\n", c.value, upper(c.means))
 	}
-	b.WriteString("\n## Reasons\n")
+	b.WriteString("\n## Reasons that need no action\n\n| Reason | Meaning |\n|---|---|\n")
 	for _, r := range reasons {
-		fmt.Fprintf(&b, "\n### %s\n\n%s Reported as `%s`.\n\n**Next**: %s\n`%s`\n",
-			r.value, upper(r.means), strings.Join(r.on, "`, `"), r.next, r.run)
+		if !r.needsAction() {
+			fmt.Fprintf(&b, "| `%s` | %s |\n", r.value, upper(r.means))
+		}
+	}
+	b.WriteString("\n## Other reasons\n")
+	for _, r := range reasons {
+		if r.needsAction() {
+			fmt.Fprintf(&b, "\n### %s\n\n%s\n\n**Next**: %s\n`%s`\n", r.value, upper(r.means), r.next, r.run)
+		}
 	}
 	return b.Bytes()
 }

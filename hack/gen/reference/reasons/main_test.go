@@ -40,3 +40,14 @@ func TestReasons(t *testing.T) {
 		})
 	}
 }
+
+func TestOnlyReasonsThatNeedActionHaveASection(t *testing.T) {
+	got := string(page(nil, []entry{
+		{value: "Early", means: "it is early.", next: "nothing. Time passes.", run: "date"},
+		{value: "Late", means: "it is late.", next: "go.", run: "date -u"},
+	}))
+	want := "| `Early` | It is early. |\n\n## Other reasons\n\n### Late\n\nIt is late.\n\n**Next**: go.\n`date -u`\n"
+	if !strings.HasSuffix(got, want) {
+		t.Errorf("got %q, want it to end with %q", got, want)
+	}
+}
