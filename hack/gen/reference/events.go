@@ -23,12 +23,13 @@ func eventTables() string {
 		{"Events of the approval gate, in namespace `" + v1alpha2.ProbeNamespace + "`", selftest.Events()},
 		{"Events of the receipt keys, in the namespace of the operator", signingkey.Events()},
 	} {
-		fmt.Fprintf(&w, "\n### %s\n\n| reason | meaning | what to do |\n|---|---|---|\n", part.title)
+		fmt.Fprintf(&w, "\n### %s\n\n| Reason | Meaning |\n|---|---|\n", part.title)
 		for _, e := range part.events {
+			reason := "`" + e.Reason + "`"
 			if effect.IsRoutineEvent(e.Reason) {
-				e.Means += " Unless it is a Warning, only the log and the notifications have this event."
+				reason += " (routine)"
 			}
-			fmt.Fprintf(&w, "| `%s` | %s | %s |\n", e.Reason, e.Means, e.Next)
+			fmt.Fprintf(&w, "| %s | %s |\n", reason, summarize(e.Means))
 		}
 	}
 	return w.String()

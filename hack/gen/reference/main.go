@@ -44,3 +44,18 @@ func write(file string) error {
 	}
 	return os.WriteFile(file, []byte(page), 0o644)
 }
+
+// minSummaryWords keeps a short opening such as "Always 1." from being the whole summary.
+const minSummaryWords = 4
+
+// summarize returns the first sentence of a text. Users get the whole text in a notification, or in the HELP line of a metric.
+func summarize(text string) string {
+	var summary string
+	for sentence := range strings.SplitAfterSeq(text, ". ") {
+		summary += sentence
+		if len(strings.Fields(summary)) >= minSummaryWords {
+			break
+		}
+	}
+	return strings.TrimSpace(summary)
+}

@@ -40,9 +40,10 @@ func metricTables() (string, error) {
 		title    string
 		families []*dto.MetricFamily
 	}{{"Metrics of the operator", operator}, {"Metrics of the webhook", webhook}, {"Metrics of both", both}} {
-		fmt.Fprintf(&w, "\n### %s\n\n| metric | type | labels | meaning, and what to do |\n|---|---|---|---|\n", part.title)
+		fmt.Fprintf(&w, "\n### %s\n\n| Metric | Type | Labels | Meaning |\n|---|---|---|---|\n", part.title)
 		for _, f := range part.families {
-			fmt.Fprintf(&w, "| `%s` | %s | %s | %s |\n", f.GetName(), strings.ToLower(f.GetType().String()), labels(f), f.GetHelp())
+			metricType := strings.ToLower(f.GetType().String())
+			fmt.Fprintf(&w, "| `%s` | %s | %s | %s |\n", f.GetName(), metricType, labels(f), summarize(f.GetHelp()))
 		}
 	}
 	return w.String(), nil

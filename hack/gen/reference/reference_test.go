@@ -84,3 +84,15 @@ func TestEventsAreExplained(t *testing.T) {
 		}
 	}
 }
+
+func TestSummarize(t *testing.T) {
+	for text, want := range map[string]string{
+		"The field status.warnings has a new entry. Follow the message.": "The field status.warnings has a new entry.",
+		"Always 1. The labels show the version. Upgrade both.":           "Always 1. The labels show the version.",
+		"Queued notifications.": "Queued notifications.",
+	} {
+		if got := summarize(text); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
