@@ -1,7 +1,7 @@
 # Copyright The Countersign Authors.
 # SPDX-License-Identifier: Apache-2.0
 
-# The manifests of `make bench ONLY=client`, as Go templates. docs/operations/performance.md says what is equal.
+# The manifests of `make bench ONLY=client`, as Go templates. docs/operations/performance.md has the results.
 # The Release, whose Pod template all workloads share, is in tool.go.
 
 {{define "ConfigMap"}}
