@@ -238,7 +238,7 @@ audit:
   maxSize: ""
 
 # Messages to Slack or Teams about required approvals, promotions, rollbacks, vetoes and
-# break-glass (docs/operations/chat.md).
+# break-glass (docs/operations/integrations.md).
 chat:
   # Channels, for example [{slack: URL}] or [{namespaces: [shop-*], teams: URL}]. A channel
   # without namespaces gets all messages.

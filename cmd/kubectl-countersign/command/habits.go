@@ -22,7 +22,7 @@ var habits = map[string]string{
 	"create":        "To write a Release for your chart: kubectl countersign init",
 	"lint":          "To check a Release: kubectl apply --dry-run=server -f FILE",
 	"terminate":     "To abort the candidate and its checks: kubectl countersign abort RELEASE",
-	"notifications": "The platform team configures Slack or Teams in the Helm values (docs/operations/chat.md)",
+	"notifications": "The platform team configures Slack or Teams in the Helm values (docs/operations/integrations.md)",
 	"rollout":       "Omit the word rollout, as in: kubectl countersign status RELEASE",
 }
 
