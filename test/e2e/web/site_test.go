@@ -25,7 +25,7 @@ var pageOfTerm = map[string]string{
 	"CNI":                  "getting-started/installation",
 	"CRD":                  "getting-started/installation",
 	"disaster recovery":    "operations/recovery",
-	"DORA metrics":         "security/dora-metrics",
+	"DORA metrics":         "security/audit-trail",
 	"high availability":    "getting-started/installation",
 	"hotfix":               "operations/rollbacks",
 	"HPA":                  "user-guide/scaling",
