@@ -3,7 +3,7 @@
 
 # Writes the members of a GitHub organization into ApprovalPolicies, and opens a pull request if the list has changed.
 # Save this file as .github/workflows/people.yaml in the repository of your policies. Only the platform team may write to
-# that repository. docs/security/code-reviews.md explains the settings.
+# that repository. docs/security/attestations.md explains the settings.
 name: people
 on:
   schedule:

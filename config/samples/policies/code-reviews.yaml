@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 
 # For teams that already review each pull request. A change that a colleague has reviewed is promoted without a further
-# approval. Everything else waits for one colleague's approval. docs/security/code-reviews.md has the steps for your
+# approval. Everything else waits for one colleague's approval. docs/security/attestations.md has the steps for your
 # pipeline.
 apiVersion: countersign.dev/v1alpha2
 kind: ApprovalPolicy
