@@ -79,6 +79,7 @@ func upgradeDuringApproval(t *testing.T, app *framework.App, chart string) (dige
 	digest = app.Deploy(t, "v2")
 	app.Approve(t, framework.QA, digest)
 	app.Await(t, "the approval counts", func(r *v1alpha2.Release) bool { return r.Status.Approvals == "1/2" })
+	pods := podNames(t, app)
 
 	secret := &corev1.Secret{
 		ObjectMeta: metav1.ObjectMeta{Namespace: framework.SystemNamespace, Name: "countersign-web"},
@@ -99,7 +100,21 @@ func upgradeDuringApproval(t *testing.T, app *framework.App, chart string) (dige
 	if status.Approvals != "1/2" || status.Candidate.Digest != digest {
 		t.Fatalf("after the upgrade, %s has %s approvals; want 1/2 for %s", status.Candidate.Digest, status.Approvals, digest)
 	}
+	if after := podNames(t, app); !slices.Equal(after, pods) {
+		t.Errorf("after the upgrade, the Pods are %q; want %q", after, pods)
+	}
 	return digest
+}
+
+// podNames returns the sorted names of the running Pods in the application's namespace.
+func podNames(t *testing.T, app *framework.App) (names []string) {
+	for _, pod := range app.Pods(t, nil) {
+		if pod.Status.Phase == corev1.PodRunning && pod.DeletionTimestamp == nil {
+			names = append(names, pod.Name)
+		}
+	}
+	slices.Sort(names)
+	return names
 }
 
 // killLeaderDuringPromotion kills the leader after it has recorded a switch, and before it has updated the Service. It returns
