@@ -90,7 +90,7 @@ func TestVote(t *testing.T) {
 		vote string
 		says []string
 	}{
-		{name: "named", args: "approve shop --digest " + digest, vote: digest, says: []string{"bob@example.com approved candidate v2", "kubectl countersign explain shop -n shop"}},
+		{name: "named", args: "approve shop --digest " + digest, vote: digest, says: []string{"bob@example.com approved candidate v2", "kubectl countersign status shop -n shop"}},
 		{name: "rejected", args: "reject shop --digest " + digest, vote: "reject:" + digest},
 		{name: "sec/240 no terminal", args: "approve shop", says: []string{"--digest is required without a terminal", "--digest DIGEST"},
 			prepare: func(*terminal) io.Reader { return answer("y\n") }},
@@ -181,9 +181,8 @@ func TestKeyOfTheVoter(t *testing.T) {
 	}
 	s.wants(t, nil, "withdraw shop", true, "You have no vote on Release shop") // without the webhook, the vote has no receipt
 	s.person = bob
-	s.wants(t, nil, "comment shop -m fine", true, "Added the comment")
 	s.wants(t, nil, "withdraw shop", false, "too late, because the revision that you approved already receives traffic", "To roll back")
-	if rel := s.release(t); rel.Annotations[v1alpha2.CommentPrefix+"bob"] != "fine" || rel.Annotations[v1alpha2.VotePrefix+"bob"] == "" {
+	if rel := s.release(t); rel.Annotations[v1alpha2.VotePrefix+"bob"] == "" {
 		t.Errorf("annotations are %v", rel.Annotations)
 	}
 }
@@ -193,11 +192,11 @@ func TestBreakGlass(t *testing.T) {
 	digest := s.release(t).Status.Candidate.Digest
 	s.wants(t, nil, "break-glass shop --digest "+digest, false, "a ticket and a reason are required")
 	s.wants(t, nil, "break-glass shop --ticket INC-1 --reason down", false, "--digest is required without a terminal")
-	s.wants(t, nil, "break-glass shop --ticket INC-1 --reason down --digest "+digest, true, "kubectl countersign review shop -n shop")
+	s.wants(t, nil, "break-glass shop --ticket INC-1 --reason down --digest "+digest, true, "kubectl countersign break-glass review shop -n shop --verdict VERDICT")
 	if got := s.release(t).Annotations[v1alpha2.BreakGlassPrefix+"bob"]; got != digest+";INC-1;down" {
 		t.Errorf("the request is %q", got)
 	}
-	s.wants(t, nil, "review shop", false, "has no use of break-glass that bob@example.com can review")
+	s.wants(t, nil, "break-glass review shop --verdict justified", false, "has no use of break-glass that bob@example.com can review")
 	rel := s.release(t)
 	rel.Status.BreakGlassReviews = []v1alpha2.PendingReview{{ID: "a1", Digest: digest, By: "bob@example.com"}, {ID: "b2", Digest: digest, By: "erin@example.com", Ticket: "INC-1", Reason: "down"}}
 	if err := s.client.Update(context.Background(), rel); err != nil {
@@ -205,13 +204,13 @@ func TestBreakGlass(t *testing.T) {
 	}
 	s.wants(t, nil, "status release/shop", true, "erin@example.com used break-glass", "The next release waits for that review")
 	s.wants(t, nil, "status -A", true, "shop/shop")
-	s.wants(t, nil, "review shop", false, "shop v1 → v2", "+ |      image: countersign.local/demoapp:v2", `("INC-1": "down")`, "ID b2", "review shop -n shop --id ID")
-	s.wants(t, nil, "review shop --id a1", false, "bob@example.com used this break-glass or is an author")
-	s.wants(t, nil, "review shop --id b2", true, "by erin@example.com (INC-1: down)")
+	s.wants(t, nil, "break-glass review shop --verdict justified", false, "shop v1 → v2", "+ |      image: countersign.local/demoapp:v2", `("INC-1": "down")`, "ID b2", "review shop -n shop --id ID")
+	s.wants(t, nil, "break-glass review shop --id a1 --verdict justified", false, "bob@example.com used this break-glass or is an author")
+	s.wants(t, nil, "break-glass review shop --id b2 --verdict justified", true, "by erin@example.com (INC-1: down)")
 	if got := s.release(t).Annotations[v1alpha2.ReviewPrefix+"bob"]; got != "b2;justified" {
 		t.Errorf("the review is %q", got)
 	}
-	s.wants(t, nil, "review shop --id b2 --verdict unjustified -m avoidable", true, "as unjustified")
+	s.wants(t, nil, "break-glass review shop --id b2 --verdict unjustified -m avoidable", true, "as unjustified")
 	if got := s.release(t).Annotations[v1alpha2.ReviewPrefix+"bob"]; got != "b2;unjustified;avoidable" {
 		t.Errorf("the review is %q", got)
 	}
@@ -364,7 +363,7 @@ func TestOperatorStopped(t *testing.T) {
 	}
 }
 
-// TestRights checks that explain and the webhook agree about who can approve.
+// TestRights checks that status and the webhook agree about who can approve.
 func TestRights(t *testing.T) {
 	for _, row := range []struct {
 		name   string
@@ -399,7 +398,7 @@ func TestRights(t *testing.T) {
 				review.Status.Allowed = row.allows(*review.Spec.ResourceAttributes)
 				return nil
 			}})
-			s.wants(t, nil, "explain shop", true, row.says...)
+			s.wants(t, nil, "status shop -o wide", true, row.says...)
 		})
 	}
 }

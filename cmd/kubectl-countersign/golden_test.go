@@ -156,7 +156,7 @@ func (s *terminal) runTo(ctx context.Context, out io.Writer, input io.Reader, ar
 
 func TestGolden(t *testing.T) {
 	for _, name := range []string{"waiting", "vetoed", "gate-broken", "rolled-back"} {
-		for _, verb := range []string{"status", "explain", "diff", "doctor", "history"} {
+		for _, verb := range []string{"status", "diff", "doctor", "history"} {
 			t.Run(name+" "+verb, func(t *testing.T) {
 				got, err := sitAt(t, name, nil).run(nil, verb, "shop")
 				if err != nil && (verb != "doctor" || !errors.Is(err, command.ErrBroken)) {
@@ -168,8 +168,15 @@ func TestGolden(t *testing.T) {
 				compare(t, name+"."+verb+".txt", got)
 			})
 		}
+		t.Run(name+" status -o wide", func(t *testing.T) {
+			got, err := sitAt(t, name, nil).run(nil, "status", "shop", "-o", "wide")
+			if err != nil {
+				t.Fatal(err)
+			}
+			compare(t, name+".status.wide", got)
+		})
 	}
-	for _, form := range []string{"json", "yaml", "wide"} {
+	for _, form := range []string{"json", "yaml"} {
 		t.Run("status -o "+form, func(t *testing.T) {
 			got, err := sit(t, scene(t, "waiting")).run(nil, "status", "shop", "-o", form)
 			if err != nil {

@@ -71,7 +71,7 @@ func TestTheLastApproverSeesARejection(t *testing.T) {
 		rel.Status.Votes = append(rel.Status.Votes, vote)
 	}
 	s := sitAt(t, "waiting", rejected)
-	for _, command := range []string{"status shop", "explain shop", "diff shop", "approve shop", "approve shop --digest " + s.release(t).Status.Candidate.Digest} {
+	for _, command := range []string{"status shop", "status shop -o wide", "diff shop", "approve shop", "approve shop --digest " + s.release(t).Status.Candidate.Digest} {
 		out, _ := s.run(strings.NewReader("\n"), strings.Fields(command)...)
 		beforeQuestion, _, asks := strings.Cut(out, "[y/N]")
 		if !strings.Contains(beforeQuestion, "! Rejected by quinn, who has no veto: “rounds wrongly”") || asks != strings.HasPrefix(command, "approve") {

@@ -91,5 +91,5 @@ func TestDoctorListsWhoMayImpersonate(t *testing.T) {
 	s := sit(t, objects)
 	s.person.Extra = nil
 	s.wants(t, nil, "doctor", true, "they can also approve in any name")
-	s.wants(t, nil, "explain shop", true, "You can approve this candidate")
+	s.wants(t, nil, "status shop", true, "You can approve this candidate")
 }

@@ -170,7 +170,7 @@ func TestNobodyIsStuckWithoutBeingTold(t *testing.T) {
 	s.awaitAuthors(t, "dana", "mallory")
 	s.Apply(t, "dana", s.manifest(t, "v3", withSettings))
 	s.awaitAuthors(t, "dana", "mallory")
-	for _, command := range []string{"status -o wide", "explain"} {
+	for _, command := range []string{"status -o wide", "status"} {
 		plugin.says(t, "dev", true, append(words(command), shopName), "Cannot approve", email("dana"), email("mallory"), "made a change in ConfigMap settings")
 	}
 

@@ -54,7 +54,7 @@ func TestPoliciesShowEachField(t *testing.T) {
 		listed, explained := PoliciesOf(w.Policies, "shop", w.Now).Policies, ReportOf(w).Policies
 		set()
 		if reflect.DeepEqual(listed, PoliciesOf(w.Policies, "shop", w.Now).Policies) || reflect.DeepEqual(explained, ReportOf(w).Policies) {
-			t.Errorf("policies or explain has no line for %s", path)
+			t.Errorf("policies or status has no line for %s", path)
 		}
 	})
 }
@@ -67,7 +67,7 @@ func TestLinesOfAStrictPolicy(t *testing.T) {
 		Requirements:       v1alpha2.Requirements{Start: v1alpha2.StartAfterApproval, CheckTemplates: []string{"healthy", "errors"}},
 		UnmanagedWorkloads: v1alpha2.UnmanagedWorkloads{Action: v1alpha2.DenyUnmanaged},
 	})
-	for _, text := range []string{PoliciesOf(w.Policies, "shop", w.Now).Text(Style{}), ReportOf(w).Text(Style{})} {
+	for _, text := range []string{PoliciesOf(w.Policies, "shop", w.Now).Text(Style{}), ReportOf(w).Text(Style{Wide: true})} {
 		contains(t, text, "qa: 1 approval from members of qa", "requirements.start: AfterApproval", "requirements.checkTemplates: healthy, errors",
 			"unmanagedWorkloads.action: Deny", "people[alice].users: a, b")
 	}

@@ -179,8 +179,8 @@ func envelopeOf(t *testing.T, signed any) string {
 	return base64.RawURLEncoding.EncodeToString(raw)
 }
 
-// People on call learn from explain that they can promote a fix in an emergency. An author cannot.
-func TestExplainOffersBreakGlass(t *testing.T) {
+// People on call learn from status that they can promote a fix in an emergency. An author cannot.
+func TestStatusOffersBreakGlass(t *testing.T) {
 	policy := v1alpha2.ApprovalPolicy{Spec: v1alpha2.ApprovalPolicySpec{
 		Namespaces: []string{"prod"}, ValidFor: metav1.Duration{Duration: time.Hour},
 		Rules:      []v1alpha2.ApprovalRule{{Name: "qa", RequiredApprovals: 1, Groups: []string{"qa"}}},

@@ -12,7 +12,7 @@ import (
 )
 
 // reads matches the commands of the plugin whose output is in its golden files.
-var reads = regexp.MustCompile(`^kubectl countersign (status|explain|diff|history|doctor) shop -n shop\b`)
+var reads = regexp.MustCompile(`^kubectl countersign (status|diff|history|doctor) shop -n shop\b`)
 
 // TestPluginShowsItsGoldenFiles checks that docs/reference/plugin.md shows the output in the plugin's golden
 // files.

@@ -21,7 +21,7 @@ const outputTimeout = 90 * time.Second
 
 // readOnly matches the commands that can be repeated.
 var readOnly = regexp.MustCompile(
-	`^(curl \S+$|kubectl( --context \S+)? (get|describe|events|logs|auth|countersign (status|explain|diff|history|policies|doctor))\b)`)
+	`^(curl \S+$|kubectl( --context \S+)? (get|describe|events|logs|auth|countersign (status|diff|history|policies|doctor))\b)`)
 
 // denial matches the error of a refused request.
 var denial = regexp.MustCompile(`denied the request|denied request|Forbidden|forbidden|is invalid|refuses`)

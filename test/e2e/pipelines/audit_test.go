@@ -109,7 +109,7 @@ func (a *attestedApp) createHistory(t *testing.T) {
 	a.AwaitActive(t, fix)
 	a.AwaitStable(t)
 	release := a.Await(t, "the break-glass awaits its review", func(r *v1alpha2.Release) bool { return len(r.Status.BreakGlassReviews) > 0 })
-	runPlugin(t, a.App, "bob", "review", "--id", release.Status.BreakGlassReviews[0].ID)
+	runPlugin(t, a.App, "bob", "break-glass review", "--verdict", "justified", "--id", release.Status.BreakGlassReviews[0].ID)
 	a.Await(t, "the review counts", func(r *v1alpha2.Release) bool { return len(r.Status.BreakGlassReviews) == 0 })
 }
 

@@ -205,7 +205,7 @@ func expectBlockedBy(t *testing.T, app *framework.App, precondition, image strin
 		approved := meta.FindStatusCondition(r.Status.Conditions, v1alpha2.ConditionApproved)
 		return approved.Reason == v1alpha2.ReasonPreconditionNotMet && !slices.ContainsFunc(r.Status.Preconditions, isUnexpected)
 	})
-	runPlugin(t, app, framework.QA, "explain")
+	runPlugin(t, app, framework.QA, "status")
 	if hasMigrationJob(t, app, image) {
 		t.Fatalf("the migration of %s has a Job, although %s has failed", image, precondition)
 	}

@@ -6,6 +6,8 @@ package pipelines
 import (
 	"os"
 	"path/filepath"
+	"slices"
+	"strings"
 	"testing"
 
 	"github.com/countersign/countersign/hack/cluster/local"
@@ -23,7 +25,7 @@ func pluginCommand(t *testing.T, dir string, args ...string) framework.Command {
 // runPlugin runs a subcommand of kubectl countersign for the app's Release, as a user.
 func runPlugin(t *testing.T, app *framework.App, user, subcommand string, flags ...string) string {
 	t.Helper()
-	args := append([]string{subcommand, app.Name, "-n", app.Namespace, "--context", user}, flags...)
+	args := slices.Concat(strings.Fields(subcommand), []string{app.Name, "-n", app.Namespace, "--context", user}, flags)
 	return app.Exec(t, framework.Command{Path: framework.PluginBinary(t), Args: args})
 }
 
