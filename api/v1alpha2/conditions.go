@@ -61,7 +61,7 @@ const (
 	// Next: satisfy the precondition, for example by getting the ticket approved. The operator keeps polling, and
 	//   approvals are kept. If the result is inconclusive, contact the platform team. In an emergency, an on-call
 	//   engineer can use break-glass.
-	// Run: kubectl countersign explain RELEASE -n NAMESPACE
+	// Run: kubectl countersign status RELEASE -n NAMESPACE
 	ReasonPreconditionNotMet = "PreconditionNotMet"
 	// ReasonChangeFreeze: a change freeze blocks all promotions in the namespaces that a policy covers.
 	//
@@ -396,13 +396,13 @@ const (
 	// On: Approved=False, ReviewPending=True.
 	// Next: review it, if a rule names you and you neither used break-glass nor changed the
 	//   revision.
-	// Run: kubectl countersign review RELEASE -n NAMESPACE
+	// Run: kubectl countersign break-glass review RELEASE -n NAMESPACE --verdict VERDICT
 	ReasonReviewPending = "ReviewPending"
 	// ReasonReviewOverdue: the review of a use of break-glass is past its deadline
 	// (breakGlass.reviewWithin).
 	//
 	// On: ReviewPending=True.
 	// Next: review it now, as for ReviewPending. Until then, approvals cannot promote a candidate.
-	// Run: kubectl countersign review RELEASE -n NAMESPACE
+	// Run: kubectl countersign break-glass review RELEASE -n NAMESPACE --verdict VERDICT
 	ReasonReviewOverdue = "ReviewOverdue"
 )

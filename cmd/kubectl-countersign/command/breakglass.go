@@ -32,19 +32,25 @@ func (p *plugin) breakGlassCommand() *cobra.Command {
 		"Full digest of the candidate that you reviewed. Without it, the plugin shows the changes and asks you to confirm")
 	cmd.Flags().StringVar(&ticket, "ticket", "", "Ticket of the emergency")
 	cmd.Flags().StringVar(&reason, "reason", "", "Reason, in one line")
+	cmd.AddCommand(p.reviewCommand())
 	return p.withYesFlag(cmd)
 }
 
 func (p *plugin) reviewCommand() *cobra.Command {
 	var id, verdict, comment string
 	review := func(ctx context.Context, s *session.Session, w *view.World) error {
+		if verdict != string(v1alpha2.VerdictJustified) && verdict != string(v1alpha2.VerdictUnjustified) {
+			return fmt.Errorf("--verdict must be justified or unjustified\nUsage: %s", wording.ReviewCommand(&w.Release))
+		}
 		return p.reviewBreakGlass(ctx, s, w, id, verdict, comment)
 	}
 	cmd := p.newReleaseCommand("review", "Review a use of break-glass by another person", withWorld(review))
 	cmd.Flags().StringVar(&id, "id", "", "ID of the use of break-glass that you reviewed. Without it, the plugin asks you to confirm")
-	cmd.Flags().StringVar(&verdict, "verdict", string(v1alpha2.VerdictJustified),
-		"Your verdict: justified or unjustified. Either one completes the review")
+	cmd.Flags().StringVar(&verdict, "verdict", "", "Your verdict (required): justified or unjustified. Either one completes the review")
 	cmd.Flags().StringVarP(&comment, "comment", "m", "", "Comment on your verdict, in one line")
+	cmd.SetFlagErrorFunc(func(_ *cobra.Command, err error) error {
+		return fmt.Errorf("%w\nTo use break-glass for a Release that is named review: kubectl countersign break-glass release/review", err)
+	})
 	return p.withYesFlag(cmd)
 }
 
@@ -65,7 +71,7 @@ func (p *plugin) reviewBreakGlass(ctx context.Context, s *session.Session, w *vi
 		}
 		p.printLine("%s\n%s", view.ReviewOf(w, r).ChangesText(p.outputStyle()), view.Review(r))
 		advice := "Review this use of break-glass, then name its ID: " +
-			wording.PluginCommand(rel, "review", "--id", "ID", "--verdict", verdict)
+			wording.PluginCommand(rel, wording.ReviewVerb, "--id", "ID", "--verdict", verdict)
 		if err := p.askToConfirm("Confirm your review with --verdict "+verdict+"?", "--id", advice); err != nil {
 			return err
 		}
@@ -96,5 +102,5 @@ func selectPendingReview(rel *v1alpha2.Release, user, id string) (v1alpha2.Pendi
 		}
 	}
 	return v1alpha2.PendingReview{}, fmt.Errorf("%s used this break-glass or is an author, so they cannot review it\n"+
-		"Ask another person to run: %s", user, wording.PluginCommand(rel, "review"))
+		"Ask another person to run: %s", user, wording.ReviewCommand(rel))
 }

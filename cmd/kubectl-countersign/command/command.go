@@ -106,7 +106,7 @@ func (p *plugin) addCommands(root *cobra.Command) {
 		p.withYesFlag(p.candidateCommand("retry", "Retry a stopped candidate without changes", v1alpha2.RetryAnnotation)),
 	)
 	addGroup("For approvers:",
-		p.diffCommand(), p.explainCommand(), p.withdrawCommand(), p.commentCommand(), p.reviewCommand(),
+		p.diffCommand(), p.withdrawCommand(),
 		p.voteCommand(session.VerbApprove, "Approve the candidate"),
 		p.voteCommand(session.VerbReject, "Reject the candidate (blocks it if you have a veto)"),
 	)
@@ -174,9 +174,9 @@ func (p *plugin) newReleaseCommand(use, short string, run action[string]) *cobra
 		Use:               use + " RELEASE",
 		Short:             short,
 		ValidArgsFunction: p.completeName,
-		Args: func(_ *cobra.Command, args []string) error {
+		Args: func(cmd *cobra.Command, args []string) error {
 			if len(args) != 1 {
-				return fmt.Errorf("exactly one Release name is required\nUsage: kubectl countersign %s RELEASE", use)
+				return fmt.Errorf("exactly one Release name is required\nUsage: %s RELEASE", cmd.CommandPath())
 			}
 			return nil
 		},

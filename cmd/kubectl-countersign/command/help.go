@@ -16,7 +16,7 @@ type example struct{ purpose, arguments string }
 
 // examples appear in the help of the command that they run. The first ones also appear in the help of its parents.
 var examples = []example{
-	{"See what Release shop waits for", "status shop -n prod"},
+	{"See what Release shop waits for, and who can approve", "status shop -n prod"},
 	{"Read what an approval would change", "diff shop -n prod"},
 	{"Read the changes, and approve them", `approve shop -n prod -m "CHG-481, tested in staging"`},
 	{"List the Releases of all namespaces", "status -A"},
@@ -24,7 +24,6 @@ var examples = []example{
 	{"Approve all Releases of an application, in two clusters", "approve -l app.kubernetes.io/part-of=shop --contexts prod,dr"},
 	{"Write the Release for the running Helm release shop, with checks of two routes", "init shop -n prod --route / --route /products"},
 	{"Write the Release for rendered manifests, and choose its name", "init -f rendered.yaml --name shop"},
-	{"Find out why an approval does not count", "explain shop"},
 	{"See who approved the latest versions", "history shop"},
 	{"See who must approve in namespace prod", "policies -n prod"},
 	{"Check the gate, and whether you can approve Release shop", "doctor shop"},
@@ -34,9 +33,9 @@ var examples = []example{
 	{"Wait until all Releases of an application are promoted", "wait -l app.kubernetes.io/part-of=shop"},
 	{"Reject the candidate, with a reason", `reject shop -m "It uses the test URL for payments"`},
 	{"Withdraw your approval or rejection", "withdraw shop"},
-	{"Add a ticket to your approval", `comment shop -m "CHG-481"`},
 	{"Promote a fix during an outage", `break-glass shop --ticket INC-7 --reason "Payments fail"`},
-	{"Read what a colleague promoted with break-glass, and confirm it", "review shop"},
+	{"Read what a colleague promoted with break-glass, and review it", "break-glass review shop --verdict justified"},
+	{"Use break-glass for a Release that is named review", `break-glass release/review --ticket INC-7 --reason "Payments fail"`},
 	{"Open Release shop in the web UI", "web shop"},
 	{"Export the cluster's audit trail to a directory", "audit export ./archive"},
 	{"List the changes of a quarter in namespace prod", "audit list ./archive -n prod --from 2027-01-01 --to 2027-03-31"},

@@ -28,7 +28,7 @@ func (p *plugin) statusCommand() *cobra.Command {
 	})
 	cmd := &cobra.Command{
 		Use:               "status [RELEASE...]",
-		Short:             "Show the state of one Release, or list several",
+		Short:             "Show the state of one Release and who can approve it, or list several",
 		ValidArgsFunction: p.completeNames,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			oneRelease := chosen.namesOneRelease(args)
@@ -50,7 +50,7 @@ func (p *plugin) statusCommand() *cobra.Command {
 }
 
 func (p *plugin) readStatus(ctx context.Context, s *session.Session, w *view.World) view.Report {
-	s.ReadReader(ctx, w)
+	s.TryReadPerson(ctx, w)
 	s.ReadPods(ctx, w)
 	w.HasTerminal = p.terminal.Interactive
 	return view.ReportOf(w)
@@ -113,16 +113,6 @@ func (p *plugin) printStatusIfChanged(ctx context.Context, s *session.Session, n
 	}
 	*last = string(raw)
 	return p.printReport(status)
-}
-
-func (p *plugin) explainCommand() *cobra.Command {
-	explain := func(ctx context.Context, s *session.Session, w *view.World) error {
-		if err := s.ReadPerson(ctx, w); err != nil {
-			return err
-		}
-		return p.printReport(view.ReportOf(w))
-	}
-	return p.newReleaseCommand("explain", "Show which approvals and rejections count, and who can still approve", withWorld(explain))
 }
 
 func (p *plugin) diffCommand() *cobra.Command {

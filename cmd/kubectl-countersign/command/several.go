@@ -185,11 +185,11 @@ var phrases = map[session.Verb]struct {
 	// nextStep introduces nextCommand, which the plugin suggests after a decision about one Release.
 	nextStep, nextCommand string
 }{
-	session.VerbApprove:    {"Approve", "Approved", "See the result", "explain"},
+	session.VerbApprove:    {"Approve", "Approved", "See the result", "status"},
 	session.VerbReject:     {"Reject", "Rejected", "To take that back", "withdraw"},
-	session.VerbWithdraw:   {"Withdraw your vote on", "Withdrew your vote on", "See the result", "explain"},
+	session.VerbWithdraw:   {"Withdraw your vote on", "Withdrew your vote on", "See the result", "status"},
 	session.VerbRollback:   {"Roll back", "Requested a rollback of", "See the result", "status"},
-	session.VerbBreakGlass: {"Use break-glass for", "Used break-glass for", "Ask another person to review it", "review"},
+	session.VerbBreakGlass: {"Use break-glass for", "Used break-glass for", "Ask another person to review it", wording.ReviewVerb},
 }
 
 func (p *plugin) printRollbacks(ctx context.Context, b *session.Batch) {
@@ -247,7 +247,11 @@ func (p *plugin) reportOutcome(b *session.Batch) error {
 	case done == 0:
 		p.printLine("There is nothing to do.")
 	case len(b.Items) == 1 && b.Items[0].Context == "":
-		p.printLine("%s: kubectl countersign %s %s -n %s", words.nextStep, words.nextCommand, b.Items[0].Name, b.Items[0].Namespace)
+		command := wording.PluginCommand(b.Items[0].Release, words.nextCommand)
+		if words.nextCommand == wording.ReviewVerb {
+			command = wording.ReviewCommand(b.Items[0].Release)
+		}
+		p.printLine("%s: %s", words.nextStep, command)
 	}
 	return nil
 }

@@ -19,7 +19,7 @@ import (
 func (p *plugin) voteCommand(verb session.Verb, short string) *cobra.Command {
 	o := &batchOptions{batch: session.Batch{Verb: verb}}
 	cmd := &cobra.Command{Use: string(verb) + " RELEASE", Short: short}
-	cmd.Flags().StringVarP(&o.batch.Comment, "comment", "m", "", "Comment on your decision, in one line")
+	cmd.Flags().StringVarP(&o.batch.Comment, "comment", "m", "", "Comment, in one line. Repeat the command to change it")
 	return p.acceptSeveralReleases(cmd, o)
 }
 
@@ -49,29 +49,8 @@ func (p *plugin) withdrawCommand() *cobra.Command {
 			return err
 		}
 		p.printLine("Your vote on Release %s is withdrawn.", name)
-		p.printLine("See the result: %s", wording.PluginCommand(rel, "explain"))
+		p.printLine("See the result: %s", wording.PluginCommand(rel, "status"))
 		return nil
 	})
 	return p.acceptSeveralReleases(cmd, &batchOptions{batch: session.Batch{Verb: session.VerbWithdraw}})
-}
-
-func (p *plugin) commentCommand() *cobra.Command {
-	var message string
-	cmd := p.newReleaseCommand("comment", "Add a comment to your approval or "+
-		"rejection", func(ctx context.Context, s *session.Session, name string) error {
-		if message == "" {
-			return fmt.Errorf("a comment is required\nUsage: kubectl countersign comment %s -n %s -m \"...\"", name, s.Namespace)
-		}
-		rel, suffix, err := s.OwnVote(ctx, name)
-		if err != nil {
-			return err
-		}
-		if err := s.Annotate(ctx, rel, map[string]any{v1alpha2.CommentPrefix + suffix: message}); err != nil {
-			return err
-		}
-		p.printLine("Added the comment to your vote on Release %s.", name)
-		return nil
-	})
-	cmd.Flags().StringVarP(&message, "comment", "m", "", "Comment, in one line")
-	return cmd
 }

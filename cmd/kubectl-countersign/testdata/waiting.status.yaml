@@ -58,13 +58,16 @@ excluded:
 - user: dev@example.com
   why: changed the candidate
 health: Healthy
+missing:
+- count: 1
+  groups:
+  - security
+  rule: shop/security
 name: shop
 namespace: shop
 next:
 - for: review the changes
   line: kubectl countersign diff shop -n shop
-- for: see who can still approve
-  line: kubectl countersign explain shop -n shop
 - for: approve exactly this candidate
   line: kubectl countersign approve shop -n shop --digest sha256:f8d0aa6a54e7847f55eaf4ef746919dfdbc432c94c87cdb44200023934409721
 - for: reject the candidate
@@ -73,6 +76,14 @@ outcome:
   headline: Users get v1
   next: v2 waits for 1 approval from security
 phase: AwaitingApproval
+policies:
+- name: shop
+  requirements:
+  - 'qa: 1 approval from members of qa'
+  - 'security: 1 approval from members of security (each can veto)'
+  - 'namespaces: shop'
+  - 'unknownAuthorPolicy: RequireExtraApproval'
+  - 'validFor: 24 hours'
 state: Awaiting approval
 version: v1
 votes:
@@ -84,4 +95,19 @@ votes:
   rule: shop/qa
   time: "2026-12-27T10:39:40Z"
   user: alice@example.com
+- counted: false
+  decision: approve
+  key: bob
+  message: The vote helped to promote the active revision (epoch 1). The current candidate
+    needs new votes
+  time: "2026-12-27T10:39:36Z"
+  user: bob@example.com
 waitingFor: 1 approval from security
+you:
+  effect: Yours is the last approval. The traffic can switch as soon as you approve
+  mayApprove: true
+  mayReject: true
+  seat: shop/security
+  user: bob@example.com
+  validFor: 24 hours
+  veto: true

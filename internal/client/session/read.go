@@ -238,13 +238,17 @@ func (s *Session) ReadPerson(ctx context.Context, w *view.World) (err error) {
 	return s.ReadRights(ctx, w)
 }
 
-// ReadReader finds out which commands the user may run. If that fails, the user stays unknown, because a status is still useful.
-func (s *Session) ReadReader(ctx context.Context, w *view.World) {
+// TryReadPerson is ReadPerson for a status, which is still useful if the user stays unknown.
+func (s *Session) TryReadPerson(ctx context.Context, w *view.World) {
 	withPerson := *w
-	withPerson.Unread = nil
-	if s.ReadPerson(ctx, &withPerson) == nil {
-		w.Reader = view.YouOf(&withPerson)
+	if err := s.ReadPerson(ctx, &withPerson); err != nil {
+		w.NoteUnread("It is unknown who can approve: " + OneLine(err, ""))
+		return
 	}
+	if w.Release.Status.Candidate == nil {
+		withPerson.Unread = w.Unread // hidden policies matter only for a candidate
+	}
+	*w = withPerson
 }
 
 // The status can have the digest of a candidate before its ControllerRevision exists. storeWait is how long

@@ -159,7 +159,7 @@ func SuffixOf(rel *v1alpha2.Release, user string, kind receipt.Kind) string {
 }
 
 // ErrNoVote is the error of OwnVote for a user without a vote.
-var ErrNoVote = errors.New("has no vote")
+var ErrNoVote = errors.New("the user has no vote")
 
 // OwnVote returns the suffix of the key that contains the user's vote.
 func (s *Session) OwnVote(ctx context.Context, name string) (*v1alpha2.Release, string, error) {
@@ -174,8 +174,7 @@ func (s *Session) OwnVote(ctx context.Context, name string) (*v1alpha2.Release, 
 	suffix, owns := receipt.Vote.SuffixOf(rel, person.User)
 	_, hasVote := rel.Annotations[v1alpha2.VotePrefix+suffix]
 	if !owns || !hasVote {
-		return nil, "", fmt.Errorf("%s %w on Release %s\nSee all votes: %s",
-			person.User, ErrNoVote, name, wording.PluginCommand(rel, "explain"))
+		return nil, "", ErrNoVote
 	}
 	return rel, suffix, nil
 }

@@ -36,7 +36,7 @@ func (w *World) helpfulVerbs() (verbs []string) {
 	}
 
 	if len(status.BreakGlassReviews) > 0 {
-		verbs = append(verbs, "review")
+		verbs = append(verbs, wording.ReviewVerb)
 	}
 	if w.Release.Spec.Paused {
 		verbs = append(verbs, "resume")
@@ -58,16 +58,16 @@ func (w *World) describeCommand(verb string) (purpose string, flags []string) {
 		digest = status.Candidate.Digest
 	}
 	switch {
-	case digest == "" && slices.Contains([]string{"diff", "explain", "approve", "reject", "break-glass"}, verb):
+	case digest == "" && slices.Contains([]string{"diff", "approve", "reject", "break-glass"}, verb):
 		return "", nil
-	case verb == "explain" && w.Person != nil:
-		return "", nil // This is its output.
 	case verb == "reinstate" && status.WhyNotReinstatable(w.Now) != "":
 		return "", nil
 	case verb == "approve" && !w.HasTerminal:
 		return "approve exactly this candidate", []string{"--digest", digest}
 	case verb == "break-glass":
 		return "promote in an emergency, without the missing approvals", []string{"--ticket", "TICKET", "--reason", "REASON"}
+	case verb == wording.ReviewVerb:
+		return "review the use of break-glass as justified or unjustified", []string{"--verdict", "VERDICT"}
 	case verb == "rollback" && status.RollbackTarget() != "":
 		if status.Active.Irreversible {
 			flags = []string{"--irreversible"}
@@ -84,11 +84,9 @@ var purposes = map[string]string{
 	"diff":            "review the changes",
 	"doctor":          "find the broken part of the approval gate",
 	"end-observation": "start the candidate now, and give up the automatic rollback",
-	"explain":         "see who can still approve",
 	"reject":          "reject the candidate",
 	"resume":          "resume the Release",
 	"retry":           "retry the candidate without changes",
-	"review":          "review the use of break-glass",
 	"reinstate":       "return to the rolled-back version, if it was good",
 	"withdraw":        "withdraw your rejection",
 }
@@ -99,7 +97,7 @@ func (y *You) mayRun(verb string) bool {
 		return verb != "break-glass"
 	}
 	switch verb {
-	case "diff", "doctor", "explain":
+	case "diff", "doctor":
 		return true
 	case "approve":
 		return y.MayApprove
@@ -109,7 +107,7 @@ func (y *You) mayRun(verb string) bool {
 		return y.Rejected()
 	case "break-glass":
 		return y.MayBreakGlass
-	case "review":
+	case wording.ReviewVerb:
 		return len(y.Reviews) > 0
 	case "end-observation":
 		return y.MayEndObservation

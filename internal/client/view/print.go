@@ -15,10 +15,9 @@ import (
 	"github.com/countersign/countersign/internal/text/wording"
 )
 
-// Text prints the report. The command status has to fit on one screen, so only explain and the wide style have all details.
+// Text prints the report. The command status has to fit on one screen, so only the wide style has all details.
 func (r Report) Text(style Style) string {
 	p := &page{Style: style}
-	hasDetails := style.Wide || r.You != nil
 	if !style.Wide {
 		p.versions = r.versions
 	}
@@ -38,10 +37,13 @@ func (r Report) Text(style Style) string {
 
 	p.printEnvironments(r)
 	p.printBlockers(r)
-	if hasDetails {
+	if style.Wide {
 		p.printDetails(r)
 	} else {
+		p.printApprovers(r)
 		p.printResults(r)
+		p.printParts(provenanceProblems(r.Provenance))
+		r.Notes = slices.DeleteFunc(slices.Clone(r.Notes), func(note string) bool { return note == r.repeatedNote })
 	}
 	next := slices.DeleteFunc(slices.Clone(r.Next), func(c Command) bool { return strings.Contains(r.Outcome.Detail, c.Line) })
 	printList(p, "Next steps", next, func(c Command) []cell { return newRow("To "+c.For+":", c.Line) })
@@ -49,8 +51,8 @@ func (r Report) Text(style Style) string {
 	return p.String()
 }
 
-// printResults prints the checks, pre-promotion Jobs and votes that the lines above have not described. The outcome says why a
-// candidate is halted.
+// printResults prints the checks, pre-promotion Jobs, preconditions and votes that the lines above have not described. The outcome
+// says why a candidate is halted.
 func (p *page) printResults(r Report) {
 	isShown := func(digest string) bool {
 		if digest == r.Candidate.Digest {
@@ -72,7 +74,12 @@ func (p *page) printResults(r Report) {
 			rows = append(rows, newRow(p.Digest(s.Digest), "Job "+s.Name, cell{string(s.State), s.Level()}, s.Message))
 		}
 	}
-	for _, vote := range r.Votes {
+	for _, precondition := range r.Preconditions {
+		if precondition.State != v1alpha2.CheckPassed && r.Candidate.Halted == "" {
+			rows = append(rows, newRow(r.Candidate.Version, "precondition", cell{precondition.Describe(), doubtful}))
+		}
+	}
+	for _, vote := range r.currentVotes {
 		voter := cmp.Or(vote.User, "an unknown user")
 		if !vote.Counted {
 			rows = append(rows, newRow(r.Candidate.Version, voter, cell{"Not counted", doubtful}, vote.Message))
@@ -113,6 +120,39 @@ func (p *page) printDetails(r Report) {
 	if r.Because != r.Outcome.Detail && r.otherProblem == "" {
 		p.printParts([]Part{{Name: "Reason", Says: []string{r.Because}}})
 	}
+}
+
+// printApprovers continues the list of blockers. It says who can still approve, who cannot, and what the user's own vote would do.
+func (p *page) printApprovers(r Report) {
+	if len(r.Blockers.OtherThan(r.Candidate.Halted, v1alpha2.ReasonRejected)) == 0 {
+		return
+	}
+	var rows [][]cell
+	for _, m := range r.Missing {
+		rows = append(rows, newRow("Can approve:", fmt.Sprintf("%s (%d more for %s)", m.People(), m.Count, m.Rule)))
+	}
+	shown := r.Excluded[:min(len(r.Excluded), maxExclusions)]
+	for _, e := range shown {
+		rows = append(rows, newRow("Cannot approve:", e.User+" ("+e.Why+")"))
+	}
+	if more := len(r.Excluded) - len(shown); more > 0 {
+		rows = append(rows, newRow("", fmt.Sprintf("and %d more", more)))
+	}
+	p.printTable(rows)
+	if r.You != nil && r.You.Open {
+		p.printUnlessEmpty(strings.Join(r.You.asPart().Says, ". "), "  %s")
+	}
+}
+
+// provenanceProblems returns the parts that warn, such as an ignored attestation, without their commits.
+func provenanceProblems(all []Part) (problems []Part) {
+	for _, part := range all {
+		if part.Level == doubtful || part.Level == bad {
+			part.Commits = nil
+			problems = append(problems, part)
+		}
+	}
+	return problems
 }
 
 // Level is the weight of the phase. Only an outage is bad, so that a stuck candidate does not look like one.

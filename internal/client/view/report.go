@@ -31,8 +31,8 @@ const (
 
 var labelOfRole = map[string]string{RoleActive: "Active", RoleCandidate: "Preview", RolePrevious: "Previous", RoleIdle: "Idle"}
 
-// Report is the state of a Release, and what people can do next. The commands status and explain print it, and the
-// web page of a Release renders it. They differ only in how much of the World they read.
+// Report is the state of a Release, and what people can do next. The command status prints it, and the
+// web page of a Release renders it.
 type Report struct {
 	Summary
 	Outcome Outcome `json:"outcome"`
@@ -71,6 +71,10 @@ type Report struct {
 	Notes   []string  `json:"notes,omitempty"`
 	// otherProblem is a problem that Outcome does not describe, or empty.
 	otherProblem string
+	// currentVotes are those of Votes that concern the candidate.
+	currentVotes []Vote
+	// repeatedNote is the one of Notes that only adds details to Outcome, or empty.
+	repeatedNote string
 	// versions has the name of each version, by its short digest.
 	versions map[string]string
 	now      time.Time
@@ -213,13 +217,21 @@ func ReportOf(w *World) Report {
 		if w.Person != nil || !r.Outcome.Describes(review) {
 			r.Notes = append(r.Notes, Review(review))
 		}
+		if r.Outcome.Describes(review) {
+			r.repeatedNote = Review(review)
+		}
 	}
 	if rel.Spec.Paused && status.Phase != v1alpha2.PhasePaused {
 		r.Notes = append(r.Notes, "The Release is paused, so no candidate is promoted. Rollbacks still work")
 	}
 	for _, vote := range status.Votes {
-		if w.Person != nil || !isSpent(rel, vote) { // only explain has all votes
-			r.Votes = append(r.Votes, Vote{vote, rel.Annotations[v1alpha2.CommentPrefix+vote.Key]})
+		commented := Vote{vote, rel.Annotations[v1alpha2.CommentPrefix+vote.Key]}
+		isCurrent := !isSpent(rel, vote)
+		if isCurrent {
+			r.currentVotes = append(r.currentVotes, commented)
+		}
+		if isCurrent || w.Person != nil {
+			r.Votes = append(r.Votes, commented)
 		}
 	}
 	if candidate := status.Candidate; candidate != nil && candidate.Halted == nil {
@@ -234,7 +246,7 @@ func ReportOf(w *World) Report {
 	} else {
 		w.explainVotes(&r)
 	}
-	r.Next = w.suggestCommands(cmp.Or(r.You, w.Reader))
+	r.Next = w.suggestCommands(r.You)
 	return r
 }
 

@@ -45,8 +45,6 @@ type World struct {
 	HasTerminal bool
 	// Person is the user, or nil if the command did not ask the API server.
 	Person *Person
-	// Reader is what the user may do, for a report that does not explain their vote. It is nil if that is unknown.
-	Reader *You
 	// People says which users are people. It is the zero value if the user may not read the admission policies.
 	People identity.Rule
 	// Logins are the logins that can vote, or nil if they are unknown.

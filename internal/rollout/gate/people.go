@@ -12,6 +12,7 @@ import (
 	"github.com/countersign/countersign/api/v1alpha2"
 	"github.com/countersign/countersign/internal/approval"
 	"github.com/countersign/countersign/internal/rollout/effect"
+	"github.com/countersign/countersign/internal/text/wording"
 )
 
 // waitsForPermission is empty when people and policies allow the promotion, and the operator can prove that.
@@ -71,7 +72,7 @@ func (g *Gate) waitForDelay(delay approval.Delay, verdict approval.Verdict) *eff
 		wait.By(v1alpha2.ActorAuthors).Advise("Let the pipeline attest it, and apply its ConfigMap")
 	case v1alpha2.ReasonUnsatisfiable:
 		wait.Problem = "more eligible approvers: " + MissingApprovalsPhrase(verdict)
-		wait.By(v1alpha2.ActorPlatformTeam, "explain").Advise("Add approvers to the rule, or require fewer approvals")
+		wait.By(v1alpha2.ActorPlatformTeam).Advise("Add approvers to the rule, or require fewer approvals")
 		g.adviseSeveralAuthors(wait)
 	case v1alpha2.ReasonOutsideWindow:
 		wait.By(v1alpha2.ActorOperator)
@@ -101,11 +102,11 @@ func (g *Gate) adviseSeveralAuthors(wait *effect.Wait) {
 func (g *Gate) waitForApprovals(verdict approval.Verdict) *effect.Wait {
 	wait := effect.NewWait(v1alpha2.ReasonAwaitingApproval, "%s", MissingApprovalsPhrase(verdict))
 	if verdict.ApproveFrom.IsZero() {
-		return wait.By(v1alpha2.ActorApprovers, "diff", "explain", "approve", "reject")
+		return wait.By(v1alpha2.ActorApprovers, "diff", "approve", "reject")
 	}
 	wait.Problem += " after " + approval.FormatTime(verdict.ApproveFrom) + " (an earlier approval expires before the next change window)"
 	wait.NotBefore = verdict.ApproveFrom
-	return wait.By(v1alpha2.ActorApprovers, "diff", "explain", "reject")
+	return wait.By(v1alpha2.ActorApprovers, "diff", "reject")
 }
 
 func waitForWindow(verdict approval.Verdict) *effect.Wait {
@@ -140,7 +141,7 @@ func waitForJudgeableVotes(verdict approval.Verdict) *effect.Wait {
 	if verdict.Reason == v1alpha2.ReasonNoPolicy {
 		return effect.NewWait(verdict.Reason, "an ApprovalPolicy with rules for this namespace").By(v1alpha2.ActorPlatformTeam)
 	}
-	wait := effect.NewWait(verdict.Reason, "a change with known authors").By(v1alpha2.ActorAuthors, "explain")
+	wait := effect.NewWait(verdict.Reason, "a change with known authors").By(v1alpha2.ActorAuthors)
 	if verdict.BreakGlassHelps() {
 		wait.Commands = append(wait.Commands, "break-glass")
 	}
@@ -151,7 +152,7 @@ func waitForJudgeableVotes(verdict approval.Verdict) *effect.Wait {
 func (g *Gate) WaitForReview() *effect.Wait {
 	first := g.traffic.PendingReviews[0]
 	return effect.NewWait(v1alpha2.ReasonReviewPending, "a review of the break-glass by %s (%q)", first.Requesters(), first.Ticket).
-		By(v1alpha2.ActorApprovers, "review")
+		By(v1alpha2.ActorApprovers, wording.ReviewVerb)
 }
 
 func (g *Gate) waitForSelfTest() *effect.Wait {

@@ -35,7 +35,7 @@ func (t *Services) storeBreakGlassUse(sw *v1alpha2.SwitchStatus, request *approv
 	}
 	t.out.RecordWarningEvent(effect.EventBreakGlassUsed, fmt.Sprintf(
 		"%s used break-glass to promote %s (%q: %q). Another approver has to review this: %s",
-		request.Requesters(), wording.ShortDigest(sw.To.Digest), request.Ticket, request.Reason, t.in.PluginCommand("review")))
+		request.Requesters(), wording.ShortDigest(sw.To.Digest), request.Ticket, request.Reason, t.reviewCommand()))
 }
 
 func (t *Services) newPendingReview(digest string, authors []string, request *approval.BreakGlassRequest) v1alpha2.PendingReview {
@@ -113,7 +113,7 @@ func RequireReviewOfStart(t Services, candidate *v1alpha2.CandidateStatus, actio
 	t.PendingReviews = append(t.PendingReviews, pending)
 	t.out.RecordWarningEvent(effect.EventBreakGlassUsed, fmt.Sprintf(
 		"%s used break-glass to start %s (%q: %q). Another approver has to review this: %s",
-		pending.Requesters(), wording.ShortDigest(candidate.Digest), pending.Ticket, pending.Reason, t.in.PluginCommand("review")))
+		pending.Requesters(), wording.ShortDigest(candidate.Digest), pending.Ticket, pending.Reason, t.reviewCommand()))
 	return t
 }
 
@@ -145,7 +145,7 @@ func (t *Services) updatePendingReviews() {
 			pending.Overdue = true
 			t.out.RecordWarningEvent(effect.EventReviewOverdue, fmt.Sprintf(
 				"The review of the break-glass by %s (%q) is overdue. To review it: %s",
-				pending.Requesters(), pending.Ticket, t.in.PluginCommand("review")))
+				pending.Requesters(), pending.Ticket, t.reviewCommand()))
 		}
 		stillPending = append(stillPending, pending)
 	}
@@ -189,3 +189,5 @@ func (t *Services) markReviewed(pending v1alpha2.PendingReview, review *approval
 	recordEvent(effect.EventBreakGlassReviewed, fmt.Sprintf("%s reviewed the break-glass by %s (%q)%s",
 		review.User, pending.Requesters(), pending.Ticket, wording.AsVerdict(review.Verdict, review.Comment)))
 }
+
+func (t *Services) reviewCommand() string { return wording.ReviewCommand(&t.in.Release) }

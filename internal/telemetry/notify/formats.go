@@ -58,7 +58,7 @@ func composeText(rel *v1alpha2.Release, n news, found *summary.Summary) chatText
 		changes = append(changes, chatLine{text: "• " + row.Label() + ": " + row.Values()})
 	}
 	if text.link == "" {
-		command = []chatLine{{n.action + ":", wording.PluginCommand(rel, n.verb)}}
+		command = []chatLine{{n.action + ":", wording.PluginCommand(rel, n.verb, n.flags...)}}
 	}
 	for _, lines := range [][]chatLine{detail, warnings, answers, changes, command} {
 		text.addParagraph(lines)

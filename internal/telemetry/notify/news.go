@@ -28,6 +28,8 @@ type news struct {
 	facts *summary.Facts
 	// action is the text of the link, and verb is the command of the plugin that does the same.
 	action, verb string
+	// flags are those that the command requires.
+	flags []string
 }
 
 // findNews compares two statuses. The operator writes each status once, so no message is sent twice, even after a restart.
@@ -100,7 +102,8 @@ func vetoNews(status *v1alpha2.ReleaseStatus) news {
 }
 
 func breakGlassNews(status *v1alpha2.ReleaseStatus, review v1alpha2.PendingReview) news {
-	n := newsOfCandidate(status, "BreakGlass", "Emergency release", "Review the emergency", "review")
+	n := newsOfCandidate(status, "BreakGlass", "Emergency release", "Review the emergency", wording.ReviewVerb)
+	n.flags = []string{"--verdict", "VERDICT"}
 	n.detail = fmt.Sprintf("%s used break-glass. Their reason: %s, ticket %s",
 		review.Requesters(), summary.Quote(review.Reason), summary.Quote(review.Ticket))
 	n.facts.Decision = "It skips the missing approvals. An approver who had no part in it has to review it"

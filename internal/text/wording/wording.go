@@ -19,7 +19,19 @@ import (
 
 // PluginCommand returns a command of the plugin for a Release, such as kubectl countersign reinstate shop -n prod.
 func PluginCommand(rel *v1alpha2.Release, verb string, flags ...string) string {
-	return strings.Join(append([]string{"kubectl countersign", verb, rel.Name, "-n", rel.Namespace}, flags...), " ")
+	name := rel.Name
+	if verb+" "+name == ReviewVerb { // the plugin would take this name for its subcommand
+		name = "release/" + name
+	}
+	return strings.Join(append([]string{"kubectl countersign", verb, name, "-n", rel.Namespace}, flags...), " ")
+}
+
+// ReviewVerb is the plugin command that reviews a use of break-glass.
+const ReviewVerb = "break-glass review"
+
+// ReviewCommand returns the plugin command for a review. It suggests no verdict, because the reviewer has to choose one.
+func ReviewCommand(rel *v1alpha2.Release) string {
+	return PluginCommand(rel, ReviewVerb, "--verdict", "VERDICT")
 }
 
 // DescribeCommand returns the kubectl command that shows a Release with its next steps.

@@ -1,0 +1,85 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package main
+
+import (
+	"context"
+	"strings"
+	"testing"
+
+	"github.com/countersign/countersign/api/v1alpha2"
+	"github.com/countersign/countersign/internal/client/view"
+	"github.com/countersign/countersign/internal/text/wording"
+)
+
+func TestRemovedCommandsNameTheirSuccessor(t *testing.T) {
+	s := sit(t, scene(t, "waiting"))
+	s.wants(t, nil, "explain shop", false, "kubectl countersign status RELEASE")
+	s.wants(t, nil, "comment shop -m fine", false, "kubectl countersign approve RELEASE -m")
+	s.wants(t, nil, "review shop", false, "kubectl countersign break-glass review RELEASE")
+}
+
+func TestARepeatedVoteChangesItsComment(t *testing.T) {
+	for _, vote := range []struct{ scene, verb, user string }{{"waiting", "approve", "alice"}, {"vetoed", "reject", "bob"}} {
+		s := sit(t, scene(t, vote.scene))
+		s.person = view.Person{User: vote.user + "@example.com", Groups: []string{"qa", "security"}, Extra: bob.Extra}
+		before := s.release(t)
+		s.wants(t, nil, vote.verb+" shop -m CHG-7 --digest "+before.Status.Candidate.Digest, true)
+		after := s.release(t).Annotations
+		if got := after[v1alpha2.CommentPrefix+vote.user]; got != "CHG-7" {
+			t.Errorf("after %s, the comment is %q", vote.verb, got)
+		}
+		if key := v1alpha2.VotePrefix + vote.user; after[key] != before.Annotations[key] {
+			t.Errorf("after %s, the vote is %q", vote.verb, after[key])
+		}
+	}
+}
+
+func TestStatusSaysWhyACandidateWaits(t *testing.T) {
+	s := sitAt(t, "waiting", func(rel *v1alpha2.Release) {
+		rel.Status.Preconditions = []v1alpha2.PreconditionStatus{{Name: "ticket", State: v1alpha2.CheckFailed, Message: "CHG-1 is a draft"}}
+		rel.Status.Candidate.Provenance = []v1alpha2.Provenance{{Subject: "example.com/shop", Problem: "its key is not trusted"}}
+	})
+	s.wants(t, nil, "status shop", true, "CHG-1 is a draft", "example.com/shop", "its key is not trusted")
+}
+
+func TestStatusDescribesAnEmergencyOnce(t *testing.T) {
+	s := sitAt(t, "waiting", func(rel *v1alpha2.Release) {
+		rel.Status.Candidate = nil
+		rel.Status.BreakGlassReviews = []v1alpha2.PendingReview{{ID: "a1", Digest: rel.Status.Active.Digest, By: "erin", Reason: "outage"}}
+	})
+	if out, err := s.run(nil, "status", "shop"); err != nil || strings.Count(out, "outage") != 1 {
+		t.Errorf("status ends with %v, and prints\n%s", err, out)
+	}
+	s.wants(t, nil, "status shop", true, "kubectl countersign break-glass review shop -n shop --verdict VERDICT")
+	s.wants(t, nil, "status shop -o wide", true, "ID a1")
+}
+
+func TestAReviewNeedsAVerdict(t *testing.T) {
+	s := sitAt(t, "waiting", func(rel *v1alpha2.Release) {
+		rel.Status.BreakGlassReviews = []v1alpha2.PendingReview{{ID: "a1", Digest: rel.Status.Active.Digest, By: "erin"}}
+	})
+	for _, flags := range []string{"", "--verdict VERDICT"} {
+		s.wants(t, nil, "break-glass review shop --id a1 "+flags, false, "--verdict must be justified or unjustified")
+	}
+	if review, exists := s.release(t).Annotations[v1alpha2.ReviewPrefix+"bob"]; exists {
+		t.Errorf("the review is %q", review)
+	}
+	s.wants(t, nil, "break-glass review", false, "Usage: kubectl countersign break-glass review RELEASE")
+}
+
+func TestBreakGlassForAReleaseNamedReview(t *testing.T) {
+	s := sit(t, scene(t, "waiting"))
+	rel := s.release(t)
+	rel.Name = "review"
+	rel.ResourceVersion = ""
+	rel.Status.Candidate.Halted = &v1alpha2.HaltedStatus{Reason: v1alpha2.ReasonCheckFailed}
+	if err := s.client.Create(context.Background(), rel); err != nil {
+		t.Fatal(err)
+	}
+	const flags = " --ticket INC-1 --reason down"
+	s.wants(t, nil, "break-glass review"+flags, false, "kubectl countersign break-glass release/review")
+	suggested := strings.TrimPrefix(wording.PluginCommand(rel, "break-glass"), "kubectl countersign ")
+	s.wants(t, nil, strings.TrimSuffix(suggested, " -n shop")+flags, false, "the candidate of Release review is halted")
+}
