@@ -5,10 +5,14 @@ package main
 
 import (
 	"context"
+	"encoding/base64"
+	"encoding/json"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/countersign/countersign/api/v1alpha2"
+	"github.com/countersign/countersign/internal/approval/receipt"
 	"github.com/countersign/countersign/internal/client/view"
 	"github.com/countersign/countersign/internal/text/wording"
 )
@@ -82,4 +86,60 @@ func TestBreakGlassForAReleaseNamedReview(t *testing.T) {
 	s.wants(t, nil, "break-glass review"+flags, false, "kubectl countersign break-glass release/review")
 	suggested := strings.TrimPrefix(wording.PluginCommand(rel, "break-glass"), "kubectl countersign ")
 	s.wants(t, nil, strings.TrimSuffix(suggested, " -n shop")+flags, false, "the candidate of Release review is halted")
+}
+
+func TestTheFirstOfTwoBreakGlassRequestsAsksForTheSecond(t *testing.T) {
+	for name, row := range map[string]struct {
+		// earlier has requested break-glass before, unless it is empty.
+		earlier string
+		age     time.Duration
+		isUsed  bool
+	}{
+		"first":                    {},
+		"second":                   {earlier: "erin@example.com", isUsed: true},
+		"the same person again":    {earlier: bob.User},
+		"after an expired request": {earlier: "erin@example.com", age: 100 * time.Hour},
+	} {
+		t.Run(name, func(t *testing.T) {
+			objects := scene(t, "waiting")
+			digest := ""
+			for _, o := range objects {
+				switch o := o.(type) {
+				case *v1alpha2.ApprovalPolicy:
+					o.Spec.BreakGlass = &v1alpha2.BreakGlass{Groups: []string{"security"}}
+				case *v1alpha2.Release:
+					candidate := o.Status.Candidate
+					digest = candidate.Digest
+					candidate.Authors = []string{"system:serviceaccount:ci:pipeline"}
+					candidate.UnknownAuthors = v1alpha2.UnknownAuthors{{Cause: v1alpha2.CauseAutomation}}
+					if row.earlier != "" {
+						addBreakGlassRequest(t, o, row.earlier, candidate.StartTime.Add(-row.age))
+					}
+				}
+			}
+			out, err := sit(t, objects).run(nil, "break-glass", "shop", "--ticket", "INC-1", "--reason", "down", "--digest", digest)
+			claimsUse := strings.Contains(out, "Used break-glass") || strings.Contains(out, "uses break-glass")
+			asksForSecond := strings.Contains(out, "a second person must request break-glass too: kubectl countersign break-glass shop")
+			if err != nil || claimsUse != row.isUsed || asksForSecond == row.isUsed {
+				t.Errorf("it ends with %v, and prints\n%s", err, out)
+			}
+		})
+	}
+}
+
+// addBreakGlassRequest adds a request with a receipt that has no signature, which the plugin cannot verify anyway.
+func addBreakGlassRequest(t *testing.T, rel *v1alpha2.Release, user string, at time.Time) {
+	t.Helper()
+	digest := rel.Status.Candidate.Digest
+	payload, err := json.Marshal(receipt.Statement{Digest: digest, Ticket: "INC-1", Reason: "down", User: user, Groups: bob.Groups, At: at})
+	if err != nil {
+		t.Fatal(err)
+	}
+	envelope, err := json.Marshal(map[string][]byte{"payload": payload})
+	if err != nil {
+		t.Fatal(err)
+	}
+	rel.Annotations[v1alpha2.BreakGlassPrefix+"earlier"] = digest + ";INC-1;down"
+	encoded := base64.RawURLEncoding.EncodeToString(envelope)
+	rel.Annotations[receipt.BreakGlass.ReceiptPrefix+"earlier"] = receipt.Format(user, digest, encoded)
 }

@@ -230,6 +230,11 @@ func (p *plugin) reportOutcome(b *session.Batch) error {
 	words := phrases[b.Verb]
 	done := b.Count(view.StateDone)
 	failed := b.Count(view.StateFailed)
+	if it := b.Items[0]; it.NeedsSecondPerson && it.State == view.StateDone { // break-glass takes only one Release
+		p.printLine("Nothing is promoted yet. An author is unknown, so a second person must request break-glass too: %s",
+			wording.PluginCommand(it.Release, "break-glass", "--ticket", "TICKET", "--reason", "REASON"))
+		return nil
+	}
 	if done > 0 {
 		p.printLine("%s %s.", words.report, wording.Plural(done, "Release"))
 	}

@@ -56,6 +56,8 @@ type Item struct {
 	Approvers []string
 	// HasNoEffect is true if the item is skipped, although the Release is not as the person wants it.
 	HasNoEffect bool
+	// NeedsSecondPerson is true for the first of two break-glass requests, which promotes nothing.
+	NeedsSecondPerson bool
 	// Err says why the state is failed.
 	Err error
 	// Release has only what the write needs, because authors decide how large a Release is.
@@ -287,11 +289,13 @@ func (b *Batch) prepareBreakGlass(it *Item, w *view.World, user string) {
 	suffix := SuffixOf(&w.Release, user, receipt.BreakGlass)
 	request := map[string]any{v1alpha2.BreakGlassPrefix + suffix: it.Digest + ";" + b.Comment}
 	effects := w.Ahead()
-	if w.BreakGlassNeedsTwoPeople(user) {
+	doneMessage := user + " uses break-glass for candidate " + it.Versions.Candidate
+	it.NeedsSecondPerson = w.BreakGlassNeedsSecondPerson()
+	if it.NeedsSecondPerson {
 		effects = append(effects, "An author is unknown, so two people have to request break-glass")
+		doneMessage = user + " requested break-glass for candidate " + it.Versions.Candidate
 	}
 	effect := strings.Join(append(effects, "Another person has to review this use of break-glass"), ". ")
-	doneMessage := user + " uses break-glass for candidate " + it.Versions.Candidate
 	it.markReady(effect, doneMessage, func(ctx context.Context) error {
 		return it.session.Annotate(ctx, it.Release, request)
 	})

@@ -179,9 +179,31 @@ func (w *World) approvalSubject() approval.Subject {
 	return subject
 }
 
-// BreakGlassNeedsTwoPeople reports whether a user could be an unknown author, so that their break-glass request is not enough.
-func (w *World) BreakGlassNeedsTwoPeople(user string) bool {
-	return w.status().Candidate != nil && approval.WhyTwoPeople(w.Applicable(), w.approvalSubject(), user) != ""
+// BreakGlassNeedsSecondPerson reports whether the user's break-glass request would not be enough, because they could be an unknown
+// author, and no other person has requested it yet. It is advice, so it verifies no signature.
+func (w *World) BreakGlassNeedsSecondPerson() bool {
+	policies := w.Applicable()
+	subject := w.approvalSubject()
+	if approval.WhyTwoPeople(policies, subject, w.Person.User) == "" {
+		return false
+	}
+	var requests []approval.BreakGlassRequest
+	annotations := w.Release.Annotations
+	for _, suffix := range receipt.Suffixes(annotations, receipt.BreakGlass.Prefix) {
+		signed, ok := unverifiedStatement(annotations[receipt.BreakGlass.ReceiptPrefix+suffix])
+		if ok && signed.User != w.Person.User && signed.Digest == subject.Digest {
+			requests = append(requests, approval.BreakGlassRequest{
+				Digest: signed.Digest, Ticket: signed.Ticket, Reason: signed.Reason, User: signed.User, Groups: signed.Groups, At: signed.At,
+			})
+		}
+	}
+	if w.PoliciesHidden {
+		return len(requests) == 0
+	}
+	own := approval.BreakGlassRequest{
+		Digest: subject.Digest, Ticket: "any", Reason: "any", User: w.Person.User, Groups: w.Person.Groups, At: w.Now,
+	}
+	return approval.SelectBreakGlass(policies, subject, append(requests, own), w.Now).Use == nil
 }
 
 // describeEffect says what would follow an approval of the user. The verdict already counts that approval. Everything else comes
