@@ -143,3 +143,28 @@ func addBreakGlassRequest(t *testing.T, rel *v1alpha2.Release, user string, at t
 	encoded := base64.RawURLEncoding.EncodeToString(envelope)
 	rel.Annotations[receipt.BreakGlass.ReceiptPrefix+"earlier"] = receipt.Format(user, digest, encoded)
 }
+
+func TestFlagsWithoutAnEffectAreRejected(t *testing.T) {
+	for args, want := range map[string]string{
+		"rollback shop --partial":           "unknown flag",
+		"pause shop -o json":                "unknown shorthand flag",
+		"wait shop -o json":                 "unknown shorthand flag",
+		"init shop -o yaml":                 "unknown shorthand flag",
+		"audit export archive -o json":      "unknown shorthand flag",
+		"approve shop -o json":              "unknown output format",
+		"reject shop -o json":               "unknown output format",
+		"break-glass shop -o json":          "unknown output format",
+		"break-glass review shop -o json":   "unknown output format",
+		"doctor -o wide":                    "unknown output format",
+		"policies -o wide":                  "unknown output format",
+		"try shop --template a -o wide":     "unknown output format",
+		"version -o wide":                   "unknown output format",
+		"history shop -o xml":               "unknown output format",
+		"attest --statement --name a":       "prints no ConfigMap",
+		"attest --key a --envelope -o json": "prints no ConfigMap",
+	} {
+		if _, err := offline(args); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: got %v, want %q", args, err, want)
+		}
+	}
+}

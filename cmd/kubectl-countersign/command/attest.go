@@ -97,6 +97,10 @@ func (p *plugin) attestCommand() *cobra.Command {
 
 func (p *plugin) attest(cmd *cobra.Command, o attestOptions) error {
 	// Check the flags before the slow requests to the Git host.
+	printsConfigMap := !o.envelope && !o.statement
+	if !printsConfigMap && (o.name != "" || p.output != "") {
+		return errors.New("--name and --output have no effect, because the command prints no ConfigMap\nRemove them")
+	}
 	if o.name != "" && len(validation.IsDNS1123Subdomain(o.name)) > 0 {
 		return fmt.Errorf("--name %s is not a valid name for a ConfigMap. Use lowercase letters, digits, dots and hyphens", o.name)
 	}

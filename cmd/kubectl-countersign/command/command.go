@@ -66,20 +66,12 @@ func New(streams genericiooptions.IOStreams, terminal Terminal, connect session.
 		SilenceUsage:  true,
 		SilenceErrors: true,
 		Annotations:   map[string]string{cobra.CommandDisplayNameAnnotation: "kubectl countersign"},
-		PersistentPreRunE: func(*cobra.Command, []string) error {
-			switch p.output {
-			case "", "wide", "json", "yaml":
-				return nil
-			}
-			return fmt.Errorf("unknown output format %q: use json, yaml or wide", p.output)
-		},
 	}
-	root.PersistentFlags().StringVarP(&p.output, "output", "o", "",
-		"Output format: json, yaml or wide. The format wide shows all details, with full digests and whole files")
 	root.SetIn(streams.In)
 	root.SetOut(streams.Out)
 	root.SetErr(streams.ErrOut)
 	p.addCommands(root)
+	p.addOutputFlags(root)
 	addHabits(root)
 	addExamples(root)
 	return root
@@ -113,6 +105,25 @@ func (p *plugin) addCommands(root *cobra.Command) {
 	addGroup("For platform teams:", p.doctorCommand(), p.policiesCommand(), p.tryCommand(), p.restoreCommand(), p.leaveCommand())
 	addGroup("For leads and auditors:", p.auditCommand())
 	root.AddCommand(p.versionCommand())
+}
+
+// addOutputFlags gives --output only to the commands whose output it changes. The audit commands have their own formats.
+func (p *plugin) addOutputFlags(root *cobra.Command) {
+	add := func(description string, formats []string, commands ...string) {
+		for _, name := range commands {
+			cmd, _, _ := root.Find(strings.Fields(name)) // a test uses the flag of each command
+			cmd.Flags().StringVarP(&p.output, "output", "o", "", "Output format: "+description)
+			cmd.PreRunE = func(*cobra.Command, []string) error {
+				if p.output != "" && !slices.Contains(formats, p.output) {
+					return fmt.Errorf("unknown output format %q: use %s", p.output, description)
+				}
+				return nil
+			}
+		}
+	}
+	add("json, yaml or wide (all details)", []string{"json", "yaml", "wide"}, "status", "diff", "history")
+	add("json or yaml", []string{"json", "yaml"}, "policies", "doctor", "try", "version", "attest")
+	add("wide (all details)", []string{"wide"}, "approve", "reject", "break-glass", "break-glass review")
 }
 
 func (p *plugin) connect() (*session.Session, error) { return p.connectTo("") }

@@ -33,9 +33,6 @@ func (p *plugin) initCommand() *cobra.Command {
 			if !fromHelm && !fromFile {
 				return errors.New("name either a Helm release or a file\nUsage: kubectl countersign init (HELM-RELEASE | -f FILE)")
 			}
-			if p.output == "json" {
-				return errors.New("init prints only YAML, because JSON has no comments: remove --output")
-			}
 			return nil
 		},
 		RunE: func(cmd *cobra.Command, args []string) error {

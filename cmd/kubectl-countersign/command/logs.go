@@ -52,7 +52,7 @@ func (p *plugin) logsCommand() *cobra.Command {
 			"logs", "--selector=" + selector, "--namespace=" + rel.Namespace, "--prefix", "--tail=-1", "--max-log-requests=100",
 		}
 		cmd.Flags().Visit(func(flag *pflag.Flag) {
-			if !slices.Contains([]string{"candidate", "workload", "output"}, flag.Name) {
+			if !slices.Contains([]string{"candidate", "workload"}, flag.Name) {
 				arguments = append(arguments, argumentsOf(flag)...)
 			}
 		})

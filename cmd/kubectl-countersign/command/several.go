@@ -48,8 +48,7 @@ func (p *plugin) acceptSeveralReleases(cmd *cobra.Command, o *batchOptions) *cob
 		p.withYesFlag(cmd)
 	}
 	if verb == session.VerbRollback {
-		cmd.Flags().Bool("partial", false, "No effect: a Release or a cluster that fails never stops the other rollbacks")
-		return cmd
+		return cmd // a Release or a cluster that fails never stops the other rollbacks
 	}
 	cmd.Flags().StringSliceVar(&o.digests, "digest", nil,
 		"Full digest of each candidate that you reviewed, separated by commas. "+
