@@ -11,8 +11,13 @@ import (
 	"testing"
 	"time"
 
+	"k8s.io/cli-runtime/pkg/genericclioptions"
+	"k8s.io/cli-runtime/pkg/genericiooptions"
+
 	"github.com/countersign/countersign/api/v1alpha2"
+	"github.com/countersign/countersign/cmd/kubectl-countersign/command"
 	"github.com/countersign/countersign/internal/approval/receipt"
+	"github.com/countersign/countersign/internal/client/session"
 	"github.com/countersign/countersign/internal/client/view"
 	"github.com/countersign/countersign/internal/text/wording"
 )
@@ -166,5 +171,41 @@ func TestFlagsWithoutAnEffectAreRejected(t *testing.T) {
 		if _, err := offline(args); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: got %v, want %q", args, err, want)
 		}
+	}
+}
+
+func TestNamespaceIsRejectedWhereItHasNoEffect(t *testing.T) {
+	for args, want := range map[string]string{
+		"status -A":                    "mutually exclusive",
+		"diff -A":                      "mutually exclusive",
+		"wait -A":                      "mutually exclusive",
+		"approve -A":                   "mutually exclusive",
+		"rollback -A --yes":            "mutually exclusive",
+		"restore -A --yes":             "mutually exclusive",
+		"version --client":             "mutually exclusive",
+		"audit export archive":         "takes no --namespace",
+		"audit show DIR 2":             "belongs to no namespace",
+		"attest --statement --image a": "--namespace has no effect",
+	} {
+		if _, err := offline(args + " -n shop"); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: got %v, want %q", args, err, want)
+		}
+	}
+}
+
+func TestWebOpensTheChosenNamespace(t *testing.T) {
+	s := sit(t, scene(t, "waiting"))
+	var out strings.Builder
+	streams := genericiooptions.IOStreams{Out: &out, ErrOut: &out}
+	root := command.New(streams, command.Terminal{}, func(string) (*session.Session, error) {
+		whoAmI := func(context.Context) (*view.Person, error) { return &bob, nil }
+		return &session.Session{Client: s.client, Namespace: "shop", Now: time.Now, WhoAmI: whoAmI}, nil
+	})
+	command.AddKubectlFlags(root, genericclioptions.NewConfigFlags(false))
+	root.SetArgs([]string{"web", "--open=false", "-n", "shop"})
+	ctx, cancel := context.WithCancel(context.Background())
+	cancel() // the server stops immediately
+	if err := root.ExecuteContext(ctx); err != nil || !strings.Contains(out.String(), "/?namespace=shop\n") {
+		t.Errorf("web ends with %v, and prints\n%s", err, out.String())
 	}
 }

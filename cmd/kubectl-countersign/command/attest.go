@@ -101,6 +101,9 @@ func (p *plugin) attest(cmd *cobra.Command, o attestOptions) error {
 	if !printsConfigMap && (o.name != "" || p.output != "") {
 		return errors.New("--name and --output have no effect, because the command prints no ConfigMap\nRemove them")
 	}
+	if !printsConfigMap && len(o.images) > 0 && o.namespace != "" {
+		return errors.New("--namespace has no effect, because the attestation of an image is valid in every namespace\nRemove it")
+	}
 	if o.name != "" && len(validation.IsDNS1123Subdomain(o.name)) > 0 {
 		return fmt.Errorf("--name %s is not a valid name for a ConfigMap. Use lowercase letters, digits, dots and hyphens", o.name)
 	}

@@ -88,6 +88,10 @@ func (p *plugin) auditExportCommand() *cobra.Command {
 		Short: "Add the new records of all namespaces to an archive, verify it, and print its head",
 		Args:  requireOneDirectory,
 		RunE: func(cmd *cobra.Command, args []string) error {
+			if hasNamespaceFlag(cmd) {
+				return errors.New("export takes no --namespace, because only an archive with all records can be verified\n" +
+					"Filter it afterwards: kubectl countersign audit list DIR -n NAMESPACE")
+			}
 			added, err := p.exportRecords(cmd.Context(), address, args[0])
 			if err != nil {
 				return err

@@ -26,6 +26,9 @@ func (p *plugin) restoreCommand() *cobra.Command {
 			if len(args) > 0 && everywhere {
 				return errors.New("--all-namespaces takes no name\nUsage: kubectl countersign restore -A")
 			}
+			if everywhere && hasNamespaceFlag(cmd) {
+				return errNamespaceAndAll
+			}
 			s, err := p.connectAndCheckOperator(cmd.Context())
 			if err != nil {
 				return err

@@ -201,10 +201,18 @@ func (p *plugin) readClusters(ctx context.Context, o *selection, names []string,
 	return clusters
 }
 
+// errNamespaceAndAll differs from kubectl, which ignores --namespace. A vote or a rollback would reach more Releases than expected.
+var errNamespaceAndAll = errors.New("--namespace and --all-namespaces are mutually exclusive\nUse only one of them")
+
+func hasNamespaceFlag(cmd *cobra.Command) bool { return cmd.Flags().Changed("namespace") }
+
 // validateFlags rejects flags that contradict each other, and returns the selector.
 func (o *selection) validateFlags(cmd *cobra.Command, args []string) (labels.Selector, error) {
 	if len(args) > 0 && o.labelSelector != "" {
 		return nil, errors.New("names and --selector are mutually exclusive\nUse only one of them")
+	}
+	if o.allNamespaces && hasNamespaceFlag(cmd) {
+		return nil, errNamespaceAndAll
 	}
 	// An empty value is often an unset variable of a script. It must not choose the current cluster, or all Releases.
 	contextsAreEmpty := cmd.Flags().Changed("contexts") && len(o.contexts) == 0

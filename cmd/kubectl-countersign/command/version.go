@@ -22,6 +22,9 @@ func (p *plugin) versionCommand() *cobra.Command {
 		Short: "Print the versions of the plugin and of the operator",
 		Args:  cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) (err error) {
+			if offline && hasNamespaceFlag(cmd) {
+				return errors.New("--client and --namespace are mutually exclusive\nUse only one of them")
+			}
 			versions := view.Versions{Plugin: v1alpha2.Version}
 			if !offline {
 				versions.Operator, err = p.operatorVersion(cmd.Context())

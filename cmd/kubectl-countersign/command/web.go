@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"html"
 	"io"
+	"net/url"
 	"os"
 	"strings"
 
@@ -43,6 +44,8 @@ func (p *plugin) webCommand() *cobra.Command {
 			}
 			if len(args) == 1 {
 				address += s.Namespace + "/" + releaseNameOf(args[0])
+			} else if hasNamespaceFlag(cmd) {
+				address += "?namespace=" + url.QueryEscape(s.Namespace)
 			}
 			p.printLine("Open %s\nKeep this URL private: it lets any user of this machine vote as %s. Press Ctrl+C to stop.",
 				address, person.User)

@@ -15,6 +15,8 @@ import (
 
 	"k8s.io/apimachinery/pkg/util/sets"
 
+	"github.com/countersign/countersign/api/v1alpha2"
+	"github.com/countersign/countersign/internal/approval"
 	"github.com/countersign/countersign/internal/approval/record"
 	"github.com/countersign/countersign/internal/client/records"
 	"github.com/countersign/countersign/internal/text/wording"
@@ -98,6 +100,52 @@ func (k knownNames) addRelease(release record.Release) {
 		k.namespaces.Insert(release.Namespace)
 		k.releases.Insert(release.Namespace + "/" + release.Name)
 	}
+}
+
+// policyScopes finds the records of policies that concern none of the selected namespaces.
+type policyScopes struct {
+	// latest has the namespace patterns of each policy, by its name.
+	latest map[string][]string
+	// ofRecord has the patterns before and after each change. So a namespace also sees the change that ends its protection.
+	ofRecord map[int64][]string
+}
+
+func (p policyScopes) add(r *record.Record) {
+	if r.Control == nil || r.Control.Kind != record.ControlPolicy {
+		return
+	}
+	before, isKnown := p.latest[r.Control.Name]
+	var after []string
+	if r.Control.Policy != nil {
+		after = r.Control.Policy.Namespaces
+	}
+	p.latest[r.Control.Name] = after
+	if isKnown || r.Control.Policy != nil { // the deletion of an unknown policy can concern any namespace
+		p.ofRecord[r.Number] = slices.Concat(before, after)
+	}
+}
+
+// unrelatedTo returns the numbers of the records whose policy covers none of the namespaces.
+func (p policyScopes) unrelatedTo(namespaces []string) sets.Set[int64] {
+	unrelated := sets.New[int64]()
+	for number, patterns := range p.ofRecord {
+		policy := &v1alpha2.ApprovalPolicy{Spec: v1alpha2.ApprovalPolicySpec{Namespaces: patterns}}
+		if !slices.ContainsFunc(namespaces, func(namespace string) bool { return approval.Covers(policy, namespace) }) {
+			unrelated.Insert(number)
+		}
+	}
+	return unrelated
+}
+
+// narrowInventory returns the part of an inventory that is in the selected namespaces.
+func (f Filter) narrowInventory(inventory record.Inventory) *record.Inventory {
+	inventory.Active = slices.DeleteFunc(slices.Clone(inventory.Active), func(active record.Active) bool {
+		return !matchesAny(f.Namespaces, active.Namespace)
+	})
+	inventory.Others = slices.DeleteFunc(slices.Clone(inventory.Others), func(other record.Other) bool {
+		return !matchesAny(f.Namespaces, other.Namespace)
+	})
+	return &inventory
 }
 
 func (f Filter) checkNames(known knownNames) error {

@@ -20,6 +20,8 @@ import (
 	"strings"
 	"time"
 
+	"k8s.io/apimachinery/pkg/util/sets"
+
 	"github.com/countersign/countersign/api/v1alpha2"
 	"github.com/countersign/countersign/internal/approval/record"
 	"github.com/countersign/countersign/internal/client/records"
@@ -58,6 +60,8 @@ type List struct {
 	rows *os.File
 	// seenKeys has the public keys that the records so far have announced.
 	seenKeys map[string]bool
+	// otherPolicies has the records of policies that cover none of the selected namespaces.
+	otherPolicies sets.Set[int64]
 	// err is set if allRows could not read the file.
 	err error
 }
@@ -70,7 +74,14 @@ func NewList(ctx context.Context, dir fs.FS, trust Trust, q Query) (*List, error
 	}
 	l := &List{query: q, rows: file, seenKeys: map[string]bool{}}
 	buffer := bufio.NewWriter(file)
+	known := knownNames{namespaces: sets.New[string](), releases: sets.New[string]()}
+	scopes := policyScopes{latest: map[string][]string{}, ofRecord: map[int64][]string{}}
 	l.Verification, err = q.Verify(ctx, dir, trust, func(r *record.Record, row records.Row) error {
+		known.add(r)
+		scopes.add(r)
+		if r.Inventory != nil {
+			row.Message = records.RowOf(&record.Record{Inventory: q.narrowInventory(*r.Inventory)}).Message
+		}
 		hasNewKey := l.rememberKeys(r)
 		if !q.Covers(row) || q.omitsAsRedundant(r, row, hasNewKey) {
 			return nil
@@ -83,6 +94,10 @@ func NewList(ctx context.Context, dir fs.FS, trust Trust, q Query) (*List, error
 	if err != nil {
 		l.Close()
 		return nil, err
+	}
+	if len(q.Namespaces) > 0 { // Only the whole archive shows which namespaces a pattern selects.
+		selected := slices.DeleteFunc(sets.List(known.namespaces), func(name string) bool { return !matchesAny(q.Namespaces, name) })
+		l.otherPolicies = scopes.unrelatedTo(selected)
 	}
 	if q.reachesOutside(l.FirstTime, l.LastTime) {
 		l.Notes = append(l.Notes, "The period exceeds the archive. "+
@@ -129,6 +144,9 @@ func (l *List) Close() {
 }
 
 func (l *List) showsRow(row records.Row) bool {
+	if l.otherPolicies.Has(row.Record) && row.Problem == "" {
+		return false
+	}
 	switch l.query.Kind {
 	case "changes":
 		return row.Name != "" && row.Type != record.TypeReview

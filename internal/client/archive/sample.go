@@ -94,6 +94,8 @@ func NewSample(ctx context.Context, dir fs.FS, trust Trust, selector Selector) (
 	case len(s.Rows) == 0:
 		return nil, fmt.Errorf("the selected records have no event with %s\n"+
 			"List all events: kubectl countersign audit list DIR --kind all", selector)
+	case len(filter.Namespaces) > 0 && s.Rows[0].Namespace == "":
+		return nil, fmt.Errorf("%s belongs to no namespace, so --namespace cannot select it\nRemove that flag", selector)
 	}
 	for i, r := range s.Records {
 		s.links.Complete(&s.Rows[i])
