@@ -207,7 +207,7 @@ func TestDocs(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, file := range []string{"waiting.status.txt", "waiting.diff.txt", "gate-broken.doctor.txt", "audit.list.txt"} {
+	for _, file := range []string{"waiting.status.txt", "waiting.diff.txt", "rolled-back.history.txt", "audit.list.txt"} {
 		golden, err := os.ReadFile(filepath.Join("testdata", file))
 		if err != nil {
 			t.Fatal(err)
