@@ -128,7 +128,7 @@ func TestPluginFollowsSeveralBlueGreenWorkloads(t *testing.T) {
 	p.says(t, "dev", true, words("wait shop --for tested --timeout 2m"), "is tested")
 	p.says(t, "alice", true, words("status shop"), "(active, blue)", "(preview, green)", "Deployment shop-green", "Deployment api-green", "api-active")
 	p.says(t, "alice", true, words("diff shop"),
-		"Changes the strategy of workload api from InPlace to BlueGreen", "Deployment api\n", "adjacent versions must be compatible")
+		"Changes the strategy of workload api from InPlace to BlueGreen", "Deployment api\n", "Adjacent versions must be compatible")
 
 	s.AwaitActive(t, s.voteAtGate(t))
 	s.AwaitStable(t)
