@@ -23,7 +23,7 @@ func TestTemplatesAreDecodedStrictly(t *testing.T) {
 		"a wrongly cased field": {`{"spec":{` + app + `,"HostPID":true}}`, `unknown field "spec.HostPID"`},
 		"a duplicate field":     {`{"spec":{` + app + `,` + app + `}}`, `duplicate field "spec.containers"`},
 		"a wrong type":          {`{"spec":{"containers":"app"}}`, "spec.containers"},
-		"a wrong quantity":      {`{"spec":{"overhead":{"cpu":"much"}}}`, "quantities must match"},
+		"a wrong quantity":      {`{"spec":{"overhead":{"cpu":"much"}}}`, `spec.overhead["cpu"] is "much"; write a quantity`},
 		"a very long field":     {`{"` + strings.Repeat("x", 9000) + `":1}`, "unknown field"},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -83,7 +83,7 @@ func TestMistakesInATemplateAreRefused(t *testing.T) {
 	for says, change := range map[string]func(*unstructured.Unstructured){
 		`unknown field "spec.containers[0].imag"`: first("spec.template.spec.containers", "imag", "app:2"),
 		`unknown field "spec.HostPID"`:            set("spec.template.spec.HostPID", true),
-		"spec.volumes of type":                    set("spec.template.spec.volumes", "none"),
+		`spec.volumes is "none"; write a list`:    set("spec.template.spec.volumes", "none"),
 	} {
 		o := s.manifest(t, "v1")
 		change(o)
