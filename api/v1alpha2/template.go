@@ -5,6 +5,7 @@ package v1alpha2
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 
 	corev1 "k8s.io/api/core/v1"
@@ -53,7 +54,11 @@ func decodeTemplate(raw []byte) (template corev1.PodTemplateSpec, err error) {
 		return template, nil
 	}
 	strict, err := kjson.UnmarshalStrict(raw, &template)
-	if err == nil && len(strict) > 0 {
+	if err != nil {
+		if problems := TypeErrors(raw, &template); len(problems) > 0 {
+			err = errors.New(problems[0])
+		}
+	} else if len(strict) > 0 {
 		err = strict[0]
 	}
 	if err != nil {

@@ -88,6 +88,9 @@ func newRequest(req admission.Request) (*request, error) {
 // creates the object, stored does not change.
 func decodeObjects(req admission.Request, kind string, stored, sent any) error {
 	if err := json.Unmarshal(req.Object.Raw, sent); err != nil {
+		if problems := v1alpha2.TypeErrors(req.Object.Raw, sent); len(problems) > 0 {
+			return fmt.Errorf("the %s is not valid:%s", kind, bulletList(problems))
+		}
 		return fmt.Errorf("decode the %s: %w", kind, err)
 	}
 	if len(req.OldObject.Raw) == 0 {
