@@ -6,6 +6,7 @@ package webhook
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -14,8 +15,10 @@ import (
 	"github.com/countersign/countersign/internal/approval"
 )
 
-// checkRequiredTemplates denies a spec that omits or weakens a test that a policy requires by name.
-func (w *Webhook) checkRequiredTemplates(ctx context.Context, r *request, policies []approval.Policy) error {
+// readRequiredTemplates returns the CheckTemplates that the policies require, and warns of those that do not exist.
+func (w *Webhook) readRequiredTemplates(
+	ctx context.Context, r *request, policies []approval.Policy,
+) (map[string]*v1alpha2.CheckTemplate, error) {
 	templates := map[string]*v1alpha2.CheckTemplate{}
 	for _, name := range approval.RequiredTemplates(policies) {
 		template := &v1alpha2.CheckTemplate{}
@@ -24,13 +27,24 @@ func (w *Webhook) checkRequiredTemplates(ctx context.Context, r *request, polici
 		case apierrors.IsNotFound(err):
 			r.warn("A policy requires CheckTemplate %s, which does not exist: ask the platform team to create it", name)
 		case err != nil:
-			return fmt.Errorf("get CheckTemplate %s: %w", name, err)
+			return nil, fmt.Errorf("get CheckTemplate %s: %w", name, err)
 		default:
 			templates[name] = template
 		}
 	}
-	if policy, problems := approval.LacksTemplates(policies, inlineSpec(r.new), nil, templates); len(problems) > 0 {
-		return deny("Checks", "Policy %s requires more tests of Release %s:%s", policy, r.new.Name, bulletList(problems))
+	return templates, nil
+}
+
+// checkRequiredTests has a denial for each policy whose observation period or CheckTemplates the spec omits or weakens.
+func checkRequiredTests(r *request, policies []approval.Policy, templates map[string]*v1alpha2.CheckTemplate) (unmet []denial) {
+	for _, policy := range policies {
+		only := []approval.Policy{policy}
+		_, ofObservation := approval.LacksObservation(only, r.new.Spec)
+		_, ofTemplates := approval.LacksTemplates(only, inlineSpec(r.new), nil, templates)
+		if problems := slices.Concat(ofObservation, ofTemplates); len(problems) > 0 {
+			message := fmt.Sprintf("Policy %s requires more tests of Release %s:", policy.Name, r.new.Name)
+			unmet = append(unmet, denial{reason: "Checks", message: message + bulletList(problems)})
+		}
 	}
-	return nil
+	return unmet
 }

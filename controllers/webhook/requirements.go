@@ -5,6 +5,7 @@ package webhook
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -38,21 +39,14 @@ func (w *Webhook) checkRequirements(ctx context.Context, r *request) error {
 		return err
 	}
 
-	if policy := approval.RequiresImageDigests(policies); policy != "" {
-		if problems := imageref.Unpinned(inlineSpec(r.new)); len(problems) > 0 {
-			return deny("Image", "You cannot use image tags in Release %s, because policy %s requires digests:%s",
-				r.new.Name, policy, bulletList(problems))
-		}
-	}
-	if policy, problems := approval.LacksObservation(policies, r.new.Spec); len(problems) > 0 {
-		return deny("Checks", "Policy %s requires more tests of Release %s:%s", policy, r.new.Name, bulletList(problems))
-	}
-	if err := w.checkRequiredTemplates(ctx, r, policies); err != nil {
+	templates, err := w.readRequiredTemplates(ctx, r, policies)
+	if err != nil {
 		return err
 	}
 	warnOfPreviews(r, policies)
-	if err := checkPodSecurity(r, policies); err != nil {
-		return err
+	unmet := slices.Concat(checkImageDigests(r, policies), checkRequiredTests(r, policies, templates), checkPodSecurity(r, policies))
+	if len(unmet) > 0 {
+		return joinDenials(unmet)
 	}
 	r.warnings = append(r.warnings, templateWarnings(r.old, r.new, inlineSpec(r.old), w.specWithNewSources(ctx, r), policies)...)
 	return w.warnIfNobodyCanApprove(r, policies)
@@ -88,16 +82,38 @@ func (w *Webhook) warnIfNobodyCanApprove(r *request, policies []approval.Policy)
 	return nil
 }
 
+// joinDenials names all problems in one response, because each attempt can cost a pipeline run. It has the reason of the first.
+func joinDenials(all []denial) error {
+	var messages []string
+	for _, denied := range all {
+		messages = append(messages, denied.message)
+	}
+	return deny(all[0].reason, "%s", strings.Join(messages, "\n"))
+}
+
+// checkImageDigests denies image tags if a policy requires digests.
+func checkImageDigests(r *request, policies []approval.Policy) []denial {
+	policy := approval.RequiresImageDigests(policies)
+	problems := imageref.Unpinned(inlineSpec(r.new))
+	if policy == "" || len(problems) == 0 {
+		return nil
+	}
+	message := fmt.Sprintf("You cannot use image tags in Release %s, because policy %s requires digests:", r.new.Name, policy)
+	return []denial{{reason: "Image", message: message + bulletList(problems)}}
+}
+
 // checkPodSecurity denies Pods that violate the policies.
-func checkPodSecurity(r *request, policies []approval.Policy) error {
+func checkPodSecurity(r *request, policies []approval.Policy) []denial {
 	level, policy := approval.RequiresPodSecurity(policies)
 	if level == "" {
 		return nil
 	}
-	if problems := speccheck.InsecurePods(inlineSpec(r.new), level); len(problems) > 0 {
-		return deny("PodSecurity", "Policy %s does not allow the Pods of Release %s:%s", policy, r.new.Name, bulletList(problems))
+	problems := speccheck.InsecurePods(inlineSpec(r.new), level)
+	if len(problems) == 0 {
+		return nil
 	}
-	return nil
+	message := fmt.Sprintf("Policy %s does not allow the Pods of Release %s:", policy, r.new.Name)
+	return []denial{{reason: "PodSecurity", message: message + bulletList(problems)}}
 }
 
 const (

@@ -31,6 +31,12 @@ func TestRequirementsOfPolicies(t *testing.T) {
 	atHome := func(r *v1alpha2.Release) {
 		r.Spec.Template.Spec.Volumes = []corev1.Volume{{Name: "root", VolumeSource: corev1.VolumeSource{HostPath: &corev1.HostPathVolumeSource{Path: "/"}}}}
 	}
+	strict := prod()
+	strict.Name = "strict"
+	strict.Spec.Requirements.MinObservationSeconds = 120
+	errorRate := &v1alpha2.CheckTemplate{}
+	errorRate.Name = "errors"
+	errorRate.Spec.Prometheus = &v1alpha2.PrometheusCheck{}
 	cases(t, map[string]write{
 		"HostPath": {reason: "sec/85: a hostPath is refused if a policy requires a level", change: atHome, refused: "PodSecurity",
 			policies: policyWith(func(s *v1alpha2.ApprovalPolicySpec) { s.Requirements.PodSecurity = "baseline" }),
@@ -50,6 +56,18 @@ func TestRequirementsOfPolicies(t *testing.T) {
 				s.Requirements.MinObservationSeconds = 60
 			}),
 			says: []string{"Policy prod requires more tests of Release shop", "write at least 60"}},
+		"AllMissing": {reason: "one denial names every requirement of every policy", refused: "Image",
+			change: func(r *v1alpha2.Release) { image("shop:2")(r); atHome(r) },
+			policies: append(policyWith(func(s *v1alpha2.ApprovalPolicySpec) {
+				s.Requirements.ImageDigests = true
+				s.Requirements.PodSecurity = "baseline"
+				s.Requirements.MinObservationSeconds = 60
+				s.Requirements.CheckTemplates = []string{"errors"}
+			}), strict, errorRate),
+			says: []string{
+				"requires digests", "hostPath volumes", "write at least 60", "does not use CheckTemplate errors",
+				"too short for CheckTemplate errors", "Policy strict requires more tests", "write at least 120",
+			}},
 		"TagWithoutPreview": {reason: "the operator pins a tag without a Pod of the application",
 			change: func(r *v1alpha2.Release) { r.Spec.PreviewReplicas = new(int32(0)) }},
 		"PreviewOverridden": {reason: "a policy overrides previewReplicas", warns: "spec.previewReplicas has no effect",

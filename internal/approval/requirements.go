@@ -94,7 +94,8 @@ func templateProblems(spec resolved.Spec, routes []v1alpha2.RoutedService, name 
 	})
 	switch {
 	case !slices.ContainsFunc(checksInField, usesTemplate):
-		return []string{fmt.Sprintf("%s does not use CheckTemplate %s; add a check with templateRef: {name: %[2]s}", field, name)}
+		omitted := fmt.Sprintf("%s does not use CheckTemplate %s; add a check with templateRef: {name: %[2]s}", field, name)
+		return append([]string{omitted}, shortObservation(spec, name, template)...)
 	case i < 0:
 		return []string{fmt.Sprintf("%s uses CheckTemplate %s only for a workload that serves no traffic; "+
 			"test a workload behind a listed Service", field, name)}
@@ -108,12 +109,16 @@ func templateProblems(spec resolved.Spec, routes []v1alpha2.RoutedService, name 
 		want.InitialDelaySeconds = has.InitialDelaySeconds
 	}
 	problems := otherSettings(fmt.Sprintf("%s[name=%s]", field, has.Name), name, has, want)
+	return append(problems, shortObservation(spec, name, template)...)
+}
 
-	if minimum := minObservationSeconds(template); spec.Written.ObservationSeconds < minimum {
-		problems = append(problems, fmt.Sprintf("spec.observationSeconds is %d, which is too short for CheckTemplate %s; write at least %d",
-			spec.Written.ObservationSeconds, name, minimum))
+// shortObservation says that the observation ends before the check of a CheckTemplate can fail. template can be nil.
+func shortObservation(spec resolved.Spec, name string, template *v1alpha2.CheckTemplate) []string {
+	if template == nil || spec.Written.ObservationSeconds >= minObservationSeconds(template) {
+		return nil
 	}
-	return problems
+	return []string{fmt.Sprintf("spec.observationSeconds is %d, which is too short for CheckTemplate %s; write at least %d",
+		spec.Written.ObservationSeconds, name, minObservationSeconds(template))}
 }
 
 // defaultCheck applies the defaults of the CRD schema.
