@@ -321,7 +321,7 @@ const (
 	ReasonAborted = "Aborted"
 	// ReasonRolledBack: the revision was rolled back, because it failed or a user requested it.
 	//
-	// On: Ready=False, Released=False, Stalled=True.
+	// On: Approved=False, Ready=False, Released=False, Stalled=True.
 	// Next: find the cause in the message, then apply a fixed template. To try the same template
 	//   again, add an annotation to it. If the rollback was a mistake, a user can reinstate the version.
 	// Run: kubectl get release RELEASE -n NAMESPACE -o jsonpath='{.status.candidate.halted.message}'

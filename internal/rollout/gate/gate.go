@@ -121,11 +121,17 @@ func CountVotes(in *world.World, services traffic.Services, revisions promoted.R
 		}
 		g.addVoteToStatus(vote)
 	}
-	if g.Verdict.Total > 0 {
+	if g.Verdict.Total > 0 && !g.IsRolledBack() {
 		g.approvals = fmt.Sprintf("%d/%d", g.Verdict.Filled, g.Verdict.Total)
 	}
 	g.wakeForVotes(cand.Status)
 	return g
+}
+
+// IsRolledBack reports whether the candidate was rolled back. No number of approvals promotes such a candidate.
+func (g *Gate) IsRolledBack() bool {
+	cand := g.candidate.Status
+	return cand != nil && cand.Halted != nil && cand.Halted.Reason == v1alpha2.ReasonRolledBack
 }
 
 // A rejection names only a digest, and its candidate can be replaced. rejectedRevisions returns the revision hash for each digest

@@ -37,6 +37,9 @@ func (r *report) approvedCondition() condition {
 	case r.Gate.PromotionReason() == v1alpha2.SwitchReinstate:
 		return conditionTrue(v1alpha2.ReasonReinstated,
 			r.status.RolledBack.RequestedBy+" reinstates this revision, which was approved before")
+	case r.Gate.IsRolledBack() && !r.keepsReasonAfterRollback():
+		return conditionFalse(v1alpha2.ReasonRolledBack,
+			"The candidate was rolled back, so approvals cannot promote it again. status.history has its approvers")
 	case r.Gate.PromotionReason() == v1alpha2.SwitchBreakGlass:
 		request := r.Gate.BreakGlass
 		return conditionTrue(v1alpha2.ReasonBreakGlass,
@@ -68,6 +71,11 @@ func (r *report) approvedCondition() condition {
 		return conditionFalse(verdict.Reason, text.Sentences(verdict.Message, r.breakGlassMessage(), r.exclusionsNote()))
 	}
 	return conditionFalse(verdict.Reason, text.Sentences(r.blockedMessage(), r.breakGlassMessage()))
+}
+
+// keepsReasonAfterRollback is true for a veto, which prevents a reinstatement, and for NoPolicy, which the admission policies read.
+func (r *report) keepsReasonAfterRollback() bool {
+	return r.Gate.Verdict.Reason == v1alpha2.ReasonRejected || r.Gate.Verdict.Reason == v1alpha2.ReasonNoPolicy
 }
 
 // exclusionsNote names the authors of the candidate, so that the team sees who is left to approve.

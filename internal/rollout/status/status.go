@@ -148,7 +148,9 @@ func (r *report) fillSummary() {
 	status.Phase = r.currentPhase()
 	status.Blockers = r.listBlockers()
 	status.WaitingFor = text.Clip(r.waitingFor(), 256)
-	status.MissingApprovals = text.Clip(gate.MissingApprovalsPhrase(r.Gate.Verdict), 256)
+	if !r.Gate.IsRolledBack() {
+		status.MissingApprovals = text.Clip(gate.MissingApprovalsPhrase(r.Gate.Verdict), 256)
+	}
 	status.Review = r.review()
 	status.ToRollBack = r.rollbackCommand()
 	status.Conditions = slices.Clone(before.Conditions)
