@@ -58,7 +58,7 @@ func words(phase v1alpha2.Phase) string {
 	return innerCapital.ReplaceAllStringFunc(string(phase), func(letter string) string { return " " + strings.ToLower(letter) })
 }
 
-var beginsWithWord = regexp.MustCompile(`^(version|revision|available|blue|green|adopted)( |$)`)
+var beginsWithWord = regexp.MustCompile(`^(version|revision|blue|green|adopted)( |$)`)
 
 // sentence capitalizes a text that begins with one of our words. A tag or a username stays as it is.
 func sentence(text string) string { return beginsWithWord.ReplaceAllStringFunc(text, capitalize) }

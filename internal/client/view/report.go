@@ -468,12 +468,15 @@ func (w *World) describeActive() Color {
 func (w *World) describePrevious() Color {
 	previous := w.status().Previous
 	color := w.describePromoted(RolePrevious, summary.VersionsOf(w.status()).Previous, &previous.RevisionStatus)
-	color.About = "available for a rollback during the observation"
+	color.About = "Pods keep running during the observation"
 	if previous.ScaleDownTime != nil {
-		color.About = "available for a rollback until " + formatTime(previous.ScaleDownTime.Time)
+		color.About = "Pods keep running until " + formatTime(previous.ScaleDownTime.Time)
 	}
 	if previous.Unhealthy != "" {
-		color.About += ", but not healthy"
+		color.About += ", but are not healthy"
+	}
+	if !previous.Failed {
+		color.About += "; a later rollback starts them again"
 	}
 	return color
 }
