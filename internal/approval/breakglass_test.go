@@ -302,7 +302,7 @@ func TestAnUnknownAuthorCostsASecondPerson(t *testing.T) {
 		"an unlisted author, and a listed person":    {byUnlisted, requests{erin}, "erin", ""},
 		"an unlisted author, and an unlisted person": {byUnlisted, requests{carol}, "", "carol"},
 		"an unlisted person, and then a listed one":  {byUnlisted, requests{carol, erin}, "erin", ""},
-		"two people":                    {withUnknownAuthor(), requests{erin, carol}, "erin and carol", ""},
+		"two people":                    {withUnknownAuthor(), requests{erin, carol}, "carol and erin", ""},
 		"two accounts of one person":    {withUnknownAuthor(), requests{erin, requestOf("erin-admin", 0)}, "", "erin"},
 		"the second is a known author":  {withUnknownAuthor(), requests{erin, requestOf("dev2", 0)}, "", "erin"},
 		"the other request has expired": {withUnknownAuthor(), requests{requestOf("carol", time.Hour), erin}, "", "erin"},

@@ -236,7 +236,7 @@ func TestBreakGlassByTwoPeople(t *testing.T) {
 	framework.Eventually(t, "bob reviews it", func() error { return review("bob") })
 
 	use := s.awaitRecorded(t, "Promote BreakGlass Review")[1].Switch.Evidence.BreakGlass
-	if got := strings.Join(use.Users(), " "); got != email("alice")+" "+email("erin") {
+	if got := strings.Join(use.Users(), " "); got != email("erin")+" "+email("alice") {
 		t.Errorf("the AuditRecord names %s", got)
 	}
 }
