@@ -3,7 +3,11 @@
 
 package v1alpha2
 
-import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+import (
+	"fmt"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+)
 
 // BreakGlass defines who may promote a candidate in an emergency, despite missing
 // approvals or a closed window. It does not override a change freeze, a veto, a failed
@@ -40,6 +44,12 @@ type BreakGlassUse struct {
 	Ticket string `json:"ticket"`
 	// reason is the reason that the user gave.
 	Reason string `json:"reason"`
+	// secondTicket is the ticket that the second user gave. Unset if one person was enough.
+	// +optional
+	SecondTicket string `json:"secondTicket,omitempty"`
+	// secondReason is the reason that the second user gave. Unset if one person was enough.
+	// +optional
+	SecondReason string `json:"secondReason,omitempty"`
 	// reviewedBy is the user who reviewed the use afterwards. Unset until the review.
 	// +optional
 	ReviewedBy string `json:"reviewedBy,omitempty"`
@@ -82,6 +92,12 @@ type PendingReview struct {
 	Ticket string `json:"ticket"`
 	// reason is the reason that the user gave.
 	Reason string `json:"reason"`
+	// secondTicket is the ticket that the second user gave. Unset if one person was enough.
+	// +optional
+	SecondTicket string `json:"secondTicket,omitempty"`
+	// secondReason is the reason that the second user gave. Unset if one person was enough.
+	// +optional
+	SecondReason string `json:"secondReason,omitempty"`
 	// authors lists the authors of the revision. They cannot review it.
 	// +optional
 	Authors []string `json:"authors,omitempty"`
@@ -102,6 +118,22 @@ func (r PendingReview) Users() []string {
 
 // Requesters names the users who used break-glass, for messages.
 func (r PendingReview) Requesters() string { return JoinRequesters(r.By, r.SecondBy) }
+
+// QuoteRequests is BreakGlassUse.QuoteRequests for the use that needs this review.
+func (r PendingReview) QuoteRequests() string {
+	return BreakGlassUse{Ticket: r.Ticket, Reason: r.Reason, SecondTicket: r.SecondTicket, SecondReason: r.SecondReason}.QuoteRequests()
+}
+
+// QuoteRequests returns the ticket and the reason of each request, in the order of the requesters:
+//
+//	"INC-1": "payments fail", then "INC-1": "as discussed"
+func (u BreakGlassUse) QuoteRequests() string {
+	first := fmt.Sprintf("%q: %q", u.Ticket, u.Reason)
+	if u.SecondReason == "" {
+		return first
+	}
+	return fmt.Sprintf("%s, then %q: %q", first, u.SecondTicket, u.SecondReason)
+}
 
 // JoinRequesters names the users of one use of break-glass, such as "erin and carol". second is empty if one person was enough.
 func JoinRequesters(first, second string) string {

@@ -63,9 +63,29 @@ func (g *BreakGlassRequest) SecondUser() string {
 	return g.Second.User
 }
 
-// Requesters names the person who uses break-glass, or both people.
+// Use returns the requests in the order of their times. Second follows the order of the keys instead, because the ID
+// depends on that order, and the audit trail verifies it.
+func (g *BreakGlassRequest) Use() v1alpha2.BreakGlassUse {
+	first := g
+	second := cmp.Or(g.Second, &BreakGlassRequest{})
+	if g.Second != nil && second.At.Before(first.At) {
+		first, second = second, first
+	}
+	return v1alpha2.BreakGlassUse{
+		ID:           g.ID,
+		By:           first.User,
+		Ticket:       first.Ticket,
+		Reason:       first.Reason,
+		SecondBy:     second.User,
+		SecondTicket: second.Ticket,
+		SecondReason: second.Reason,
+	}
+}
+
+// Requesters names the person who uses break-glass, or both people in the order of their requests.
 func (g *BreakGlassRequest) Requesters() string {
-	return v1alpha2.JoinRequesters(g.User, g.SecondUser())
+	use := g.Use()
+	return v1alpha2.JoinRequesters(use.By, use.SecondBy)
 }
 
 // PairID returns the ID of the use that the requests with two IDs make together. Each pair needs its own review.

@@ -390,3 +390,42 @@ func TestBreakGlassRenumbered(t *testing.T) {
 		t.Errorf("to be reviewed are %+v, the switch is %+v", r, sw)
 	}
 }
+
+// The key of the later request comes first. Both reasons have the largest size, and must leave room for the command.
+func TestTheReviewerSeesBothRequests(t *testing.T) {
+	w := stable(t, onCall)
+	w.authors.Names = []string{"system:serviceaccount:argocd:app"}
+	w.edit("v2")
+	w.run()
+	padding := strings.Repeat("x", 499)
+	w.breakGlass(func(g *approval.BreakGlassRequest) {
+		g.User = "carol"
+		g.Suffix = "carol"
+		g.Ticket = "INC-2"
+		g.Reason = "as discussed " + padding
+	})
+	w.breakGlass(func(g *approval.BreakGlassRequest) {
+		g.At = g.At.Add(-time.Minute)
+		g.Reason = "payments fail" + padding
+	})
+	w.run()
+	w.wantsTraffic(green)
+
+	want := `"INC-1": "payments fail` + padding + `", then "INC-2": "as discussed ` + padding + `"`
+	review := w.rel.Status.BreakGlassReviews[0]
+	if review.Requesters() != "erin and carol" || review.QuoteRequests() != want {
+		t.Errorf("the pending review is %+v", review)
+	}
+	if review.ID != approval.PairID(w.breakGlassRequests[0].ID, w.breakGlassRequests[1].ID) {
+		t.Errorf("the ID %s does not follow the keys, so an upgrade would change it", review.ID)
+	}
+	if use := w.rel.Status.History[0].BreakGlass; use.By != "erin" || use.QuoteRequests() != want {
+		t.Errorf("the history has %+v", use)
+	}
+	message := w.condition(v1alpha2.ConditionReviewPending).Message
+	for _, part := range []string{"erin and carol", "payments fail", "as discussed", review.ID} {
+		if !strings.Contains(message, part) {
+			t.Errorf("the message lacks %q: %s", part, message)
+		}
+	}
+}

@@ -40,8 +40,9 @@ type node struct {
 var longest = map[string]int{
 	"message": 1024, "failed": 1024, "ignored[]": 1024, "unhealthy": 640,
 	"reason": 512, "image": 512, "images[]": 512, "trouble": 384, "waitingFor": 512, "advice": 512, "blockers": 16,
-	"unsigned": 256, // one for each object of a candidate, and of the revision that it adopts
-	"votes":    32, "checks": 32, "services": 64, "removedServices": 64, "history": 8,
+	"secondReason": 512,
+	"unsigned":     256, // one for each object of a candidate, and of the revision that it adopts
+	"votes":        32, "checks": 32, "services": 64, "removedServices": 64, "history": 8,
 	"fields": 1024, "ignored": 8, "replacedPorts": 32, "breakGlassReviews": 4,
 	"authors": 65, // one more than approval.MaxAuthors shows that names are missing
 }

@@ -1909,6 +1909,14 @@ spec:
                       description: secondBy is the second user who requested it, because
                         an author was unknown. Unset if one person was enough.
                       type: string
+                    secondReason:
+                      description: secondReason is the reason that the second user
+                        gave. Unset if one person was enough.
+                      type: string
+                    secondTicket:
+                      description: secondTicket is the ticket that the second user
+                        gave. Unset if one person was enough.
+                      type: string
                     ticket:
                       description: ticket is the ticket of the emergency.
                       type: string
@@ -2147,6 +2155,14 @@ spec:
                           description: secondBy is the second user who requested it,
                             because an author was unknown. Unset if one person was
                             enough.
+                          type: string
+                        secondReason:
+                          description: secondReason is the reason that the second
+                            user gave. Unset if one person was enough.
+                          type: string
+                        secondTicket:
+                          description: secondTicket is the ticket that the second
+                            user gave. Unset if one person was enough.
                           type: string
                         ticket:
                           description: ticket is the ticket of the emergency, for

@@ -246,10 +246,13 @@ type BreakGlass struct {
 	Second *BreakGlass `json:"second,omitempty"`
 }
 
-// Requests returns this request and the second one, if there is one.
+// Requests returns this request and the second one, if there is one, in the order of their times.
 func (g *BreakGlass) Requests() []*BreakGlass {
 	if g.Second == nil {
 		return []*BreakGlass{g}
+	}
+	if g.Second.Time.Before(g.Time) { // A record has the order of the annotation keys, on which the ID depends.
+		return []*BreakGlass{g.Second, g}
 	}
 	return []*BreakGlass{g, g.Second}
 }

@@ -233,11 +233,23 @@ func (row *Row) describeApproval(e *record.Evidence) {
 	if request := e.BreakGlass; request != nil {
 		row.Emergency = true
 		row.By = strings.Join(request.Users(), ", ")
-		row.Message = request.Reason
+		row.Message = describeReasons(request)
 		row.DueTime = request.DueTime
 	} else if !lastVote.IsZero() && !e.GateTime.IsZero() {
 		row.WaitSeconds = new(max(0, int64(lastVote.Sub(e.GateTime)/time.Second)))
 	}
+}
+
+// describeReasons returns the reason of a use of break-glass. If two people requested it, each reason follows its user.
+func describeReasons(use *record.BreakGlass) string {
+	if use.Second == nil {
+		return use.Reason
+	}
+	var reasons []string
+	for _, request := range use.Requests() {
+		reasons = append(reasons, request.User+": "+request.Reason)
+	}
+	return strings.Join(reasons, "; ")
 }
 
 func describeControl(c *record.Control) string {

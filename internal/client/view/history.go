@@ -138,7 +138,7 @@ func describeCause(e v1alpha2.HistoryEntry) string {
 		review := cmp.Or(formatUnlessEmpty(e.BreakGlass.ReviewedBy, "reviewed by %s"), "not reviewed yet")
 		review += wording.AsVerdict(e.BreakGlass.Verdict, e.BreakGlass.ReviewComment)
 		by := v1alpha2.JoinRequesters(e.BreakGlass.By, e.BreakGlass.SecondBy)
-		return fmt.Sprintf("break-glass by %s (%q: %q), %s", by, e.BreakGlass.Ticket, e.BreakGlass.Reason, review)
+		return fmt.Sprintf("break-glass by %s (%s), %s", by, e.BreakGlass.QuoteRequests(), review)
 	case e.Reason == v1alpha2.SwitchReinstate:
 		return "reinstated by " + e.RequestedBy
 	case e.Reason == v1alpha2.SwitchRestore && e.RequestedBy != "":

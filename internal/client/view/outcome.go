@@ -230,8 +230,8 @@ func (w *World) describeActiveRevision(versions summary.Versions) Outcome {
 		if review.Digest == active.Digest {
 			outcome.Level = doubtful
 			outcome.review = review.ID
-			outcome.Detail = fmt.Sprintf("%s released it at %s in an emergency, without the usual approvals. Their reason: %s, ticket %s",
-				review.Requesters(), since, summary.Quote(review.Reason), summary.Quote(review.Ticket))
+			outcome.Detail = fmt.Sprintf("%s released it at %s in an emergency, without the usual approvals. %s",
+				review.Requesters(), since, summary.BreakGlassReasons(review))
 		}
 	}
 	if len(status.BreakGlassReviews) > 0 {

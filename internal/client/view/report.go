@@ -416,9 +416,9 @@ func (w *World) rollbackNotes() (notes []string) {
 
 // Review describes a use of break-glass that needs a review.
 func Review(r v1alpha2.PendingReview) string {
-	return fmt.Sprintf("%s used break-glass for %s (%q: %q). "+
+	return fmt.Sprintf("%s used break-glass for %s (%s). "+
 		"The review of this use (ID %s) is due at %s. The next release waits for that review.",
-		r.Requesters(), Style{}.Digest(r.Digest), r.Ticket, r.Reason, r.ID, formatTime(r.DueTime.Time))
+		r.Requesters(), Style{}.Digest(r.Digest), r.QuoteRequests(), r.ID, formatTime(r.DueTime.Time))
 }
 
 // describeColors lists the active revision, the previous revision and the candidate, as far as they exist.

@@ -43,7 +43,7 @@ func (r *report) approvedCondition() condition {
 	case r.Gate.PromotionReason() == v1alpha2.SwitchBreakGlass:
 		request := r.Gate.BreakGlass
 		return conditionTrue(v1alpha2.ReasonBreakGlass,
-			fmt.Sprintf("%s used break-glass to promote the candidate (%q: %q)", request.Requesters(), request.Ticket, request.Reason))
+			fmt.Sprintf("%s used break-glass to promote the candidate (%s)", request.Requesters(), request.Use().QuoteRequests()))
 	case verdict.Outcome == approval.Approved && r.Gate.PromotionReason() == "" && len(r.status.BreakGlassReviews) > 0:
 		return conditionFalse(v1alpha2.ReasonReviewPending,
 			"All required approvals are present, but a review is missing. "+r.reviewPendingCondition().message)
@@ -136,9 +136,13 @@ func (r *report) reviewPendingCondition() condition {
 	if nobody := approval.WhyNobodyCanReview(r.in.Policies, subject, first.Users()); nobody.Reason != "" {
 		next = "But " + nobody.String() + ". That person runs this, with the verdict justified or unjustified: " + command
 	}
+	requests := first.Ticket + ": " + first.Reason
+	if first.SecondReason != "" {
+		requests = text.BreakGlassRequests(first)
+	}
 	return conditionTrue(reason, fmt.Sprintf(
-		"The break-glass by %s (%s: %s) needs a review. Until then, approvals cannot promote another candidate. %s",
-		first.Requesters(), first.Ticket, first.Reason, next))
+		"The break-glass by %s (%s) needs a review. Until then, approvals cannot promote another candidate. %s",
+		first.Requesters(), requests, next))
 }
 
 // breakGlassMessage says why break-glass does not promote the candidate, although it was requested.

@@ -40,3 +40,14 @@ func Describe(r v1alpha2.RevisionStatus) string {
 	}
 	return fmt.Sprintf("%s (%s)", r.Color, wording.ShortDigest(r.Digest))
 }
+
+// BreakGlassRequests quotes the tickets and reasons for a message. It shortens two reasons, because they would leave no space for
+// the command. status.breakGlassReviews has them in full.
+func BreakGlassRequests(review v1alpha2.PendingReview) string {
+	const maxReason = 160
+	if review.SecondReason != "" {
+		review.Reason = Clip(review.Reason, maxReason)
+		review.SecondReason = Clip(review.SecondReason, maxReason)
+	}
+	return review.QuoteRequests()
+}

@@ -18,14 +18,12 @@ import (
 // storeBreakGlassUse stores in the status who used break-glass for a switch, and that another user has to review it.
 func (t *Services) storeBreakGlassUse(sw *v1alpha2.SwitchStatus, request *approval.BreakGlassRequest) {
 	sw.To.BreakGlassID = request.ID
-	sw.BreakGlass = &v1alpha2.BreakGlassUse{
-		ID:       request.ID,
-		By:       request.User,
-		SecondBy: request.SecondUser(),
-		Ticket:   text.Clip(request.Ticket, 64),
-		Reason:   text.Clip(request.Reason, 512),
+	sw.BreakGlass = new(clippedUse(request))
+	message := fmt.Sprintf("Break-glass by %s (%q): %q", request.Requesters(), request.Ticket, request.Reason)
+	if request.Second != nil {
+		message = fmt.Sprintf("Break-glass by %s (%s)", request.Requesters(), sw.BreakGlass.QuoteRequests())
 	}
-	sw.Message = text.Clip(fmt.Sprintf("Break-glass by %s (%q): %q", request.Requesters(), request.Ticket, request.Reason), 1024)
+	sw.Message = text.Clip(message, 1024)
 
 	pending := t.newPendingReview(sw.To.Digest, sw.To.Authors, request)
 	if i := t.indexOfPendingReview(request.ID); i >= 0 {
@@ -34,20 +32,33 @@ func (t *Services) storeBreakGlassUse(sw *v1alpha2.SwitchStatus, request *approv
 		t.PendingReviews = append(t.PendingReviews, pending)
 	}
 	t.out.RecordWarningEvent(effect.EventBreakGlassUsed, fmt.Sprintf(
-		"%s used break-glass to promote %s (%q: %q). Another approver has to review this: %s",
-		request.Requesters(), wording.ShortDigest(sw.To.Digest), request.Ticket, request.Reason, t.in.PluginCommand("review")))
+		"%s used break-glass to promote %s (%s). Another approver has to review this: %s",
+		request.Requesters(), wording.ShortDigest(sw.To.Digest), text.BreakGlassRequests(pending), t.in.PluginCommand("review")))
+}
+
+// clippedUse returns the use of break-glass within the limits of the status.
+func clippedUse(request *approval.BreakGlassRequest) v1alpha2.BreakGlassUse {
+	use := request.Use()
+	use.Ticket = text.Clip(use.Ticket, 64)
+	use.Reason = text.Clip(use.Reason, 512)
+	use.SecondTicket = text.Clip(use.SecondTicket, 64)
+	use.SecondReason = text.Clip(use.SecondReason, 512)
+	return use
 }
 
 func (t *Services) newPendingReview(digest string, authors []string, request *approval.BreakGlassRequest) v1alpha2.PendingReview {
+	use := clippedUse(request)
 	return v1alpha2.PendingReview{
-		ID:       request.ID,
-		Digest:   digest,
-		By:       request.User,
-		SecondBy: request.SecondUser(),
-		Ticket:   text.Clip(request.Ticket, 64),
-		Reason:   text.Clip(request.Reason, 512),
-		Authors:  currentAuthors(t.in, digest, authors),
-		DueTime:  *world.WholeSeconds(t.in.Now.Add(approval.ReviewWithin(t.in.Policies))),
+		ID:           use.ID,
+		Digest:       digest,
+		By:           use.By,
+		Ticket:       use.Ticket,
+		Reason:       use.Reason,
+		SecondBy:     use.SecondBy,
+		SecondTicket: use.SecondTicket,
+		SecondReason: use.SecondReason,
+		Authors:      currentAuthors(t.in, digest, authors),
+		DueTime:      *world.WholeSeconds(t.in.Now.Add(approval.ReviewWithin(t.in.Policies))),
 	}
 }
 
@@ -112,8 +123,8 @@ func RequireReviewOfStart(t Services, candidate *v1alpha2.CandidateStatus, actio
 	pending.Started = true
 	t.PendingReviews = append(t.PendingReviews, pending)
 	t.out.RecordWarningEvent(effect.EventBreakGlassUsed, fmt.Sprintf(
-		"%s used break-glass to start %s (%q: %q). Another approver has to review this: %s",
-		pending.Requesters(), wording.ShortDigest(candidate.Digest), pending.Ticket, pending.Reason, t.in.PluginCommand("review")))
+		"%s used break-glass to start %s (%s). Another approver has to review this: %s",
+		pending.Requesters(), wording.ShortDigest(candidate.Digest), text.BreakGlassRequests(pending), t.in.PluginCommand("review")))
 	return t
 }
 

@@ -101,8 +101,7 @@ func vetoNews(status *v1alpha2.ReleaseStatus) news {
 
 func breakGlassNews(status *v1alpha2.ReleaseStatus, review v1alpha2.PendingReview) news {
 	n := newsOfCandidate(status, "BreakGlass", "Emergency release", "Review the emergency", "review")
-	n.detail = fmt.Sprintf("%s used break-glass. Their reason: %s, ticket %s",
-		review.Requesters(), summary.Quote(review.Reason), summary.Quote(review.Ticket))
+	n.detail = fmt.Sprintf("%s used break-glass. %s", review.Requesters(), summary.BreakGlassReasons(review))
 	n.facts.Decision = "It skips the missing approvals. An approver who had no part in it has to review it"
 	return n
 }
