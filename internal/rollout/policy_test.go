@@ -378,7 +378,7 @@ func TestUnsatisfiablePolicies(t *testing.T) {
 			w.approve("carol")
 			w.run()
 			w.wantsTraffic(blue)
-			w.wantsStalled(v1alpha2.ReasonAuthorsUnknown, "a person has to apply the change")
+			w.wantsStalled(v1alpha2.ReasonAuthorsUnknown, "a person has to apply the active revision")
 		},
 	})
 }
