@@ -36,31 +36,50 @@ func ManifestsAttested(all []v1alpha2.Provenance) bool {
 // explainDenial returns the message for a policy that denies an unknown author. An attestation of the manifests
 // could name that author, so the message also says why there is no such attestation.
 func (s Subject) explainDenial(denial Explanation) string {
-	var cause v1alpha2.UnknownAuthorCause // The advice is for the cause that the message names.
-	if len(s.UnknownAuthors) > 0 {
-		cause = s.UnknownAuthors[0].Cause
-	}
 	for _, p := range s.Provenance {
 		if p.Subject == v1alpha2.ManifestsSubject && p.Commit == "" {
 			return ShortSubject(p.Subject) + ": " + p.Problem + ". Until then, " + denial.Reason
 		}
-		if p.Subject == v1alpha2.ManifestsSubject && p.Uncut && cause == v1alpha2.CauseAutomation {
-			denial.Advice = "the attestation lacks the commit of the active revision, so revert with a new commit in Git"
-		}
-	}
-	if !s.IsFirst && cause == v1alpha2.CauseChanged {
-		denial.Advice = "a person has to apply the active revision and then other values, " +
-			"because the same ones keep their unknown author. Or the policy has to allow an extra approval instead"
-	}
-	workloadKinds := []v1alpha2.ConfigKind{v1alpha2.Deployment, v1alpha2.CronJobKind}
-	if cause == v1alpha2.CauseMissing && slices.Contains(workloadKinds, s.UnknownAuthors[0].Kind) {
-		denial.Advice = "remove the workload and its Services from the Release. To turn it off with a chart value, " +
-			"ask the platform team to bind the ClusterRole countersign-deletion-recorder"
-	}
-	if s.IsFirst && !s.OnlyAdopts && cause == v1alpha2.CauseChanged {
-		denial.Advice += ". To adopt a running application as it is, ask the platform team for an entry in spec.adoptions of the policy"
 	}
 	return denial.String()
+}
+
+// adviseOnUnknownAuthor says how to get a candidate that a policy does not deny. An apply of the same values changes no object,
+// so it never replaces their author.
+func (s Subject) adviseOnUnknownAuthor() string {
+	const relaxPolicy = "ask the platform team to set unknownAuthorPolicy to RequireExtraApproval"
+	s.UnknownAuthors = s.UnknownAuthors.Without(v1alpha2.CauseReturned, v1alpha2.CauseUnlisted)
+	var first v1alpha2.UnknownAuthor // The advice is for the cause that the message names.
+	if len(s.UnknownAuthors) > 0 {
+		first = s.UnknownAuthors[0]
+	}
+	isUncut := func(p v1alpha2.Provenance) bool { return p.Subject == v1alpha2.ManifestsSubject && p.Uncut }
+	isWorkload := first.Kind == v1alpha2.Deployment || first.Kind == v1alpha2.CronJobKind
+
+	switch {
+	case s.describeUnknownAuthor() == "": // It is the author of a commit or of an image.
+		return relaxPolicy
+	case first.Cause == v1alpha2.CauseAutomation && slices.ContainsFunc(s.Provenance, isUncut):
+		return "the attestation lacks the commit of the active revision, so revert with a new commit in Git"
+	case first.Cause == v1alpha2.CauseMissing && isWorkload:
+		return "remove the workload and its Services from the Release. To turn it off with a chart value, " +
+			"ask the platform team to bind the ClusterRole countersign-deletion-recorder"
+	case first.Cause == v1alpha2.CauseNotCopied:
+		return "remove it from spec.config.live, or " + relaxPolicy
+	case s.IsFirst:
+		advice := "an apply of the same values keeps their author. A person with the role countersign-release-owner has to " +
+			"delete the Release and each object that this author wrote. Then create them again with personal credentials. " +
+			"That interrupts a running application. Or " + relaxPolicy
+		if !s.OnlyAdopts && first.Cause == v1alpha2.CauseChanged {
+			advice += ". To adopt a running application as it is, ask the platform team for an entry in spec.adoptions of the policy"
+		}
+		return advice
+	case first.Cause == v1alpha2.CauseChanged:
+		return "a person has to apply the active revision and then other values, because the same ones keep their unknown author. " +
+			"Or " + relaxPolicy
+	}
+	return "a person has to apply the active revision, wait until the Release has no candidate, and apply the change again. " +
+		"Or " + relaxPolicy
 }
 
 // requireExtraApproval handles changes by an unknown author. Any approver could be that author, so each

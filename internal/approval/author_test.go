@@ -58,7 +58,13 @@ func TestUnknownAuthors(t *testing.T) {
 		t.Errorf("alice is eligible: %v (%s)", ok, why)
 	}
 	deleted := v1alpha2.UnknownAuthors{{Cause: v1alpha2.CauseMissing, Kind: v1alpha2.Deployment, Name: "api"}}
+	live := v1alpha2.UnknownAuthors{{Cause: v1alpha2.CauseNotCopied, Kind: v1alpha2.ConfigMap, Name: "flags"}}
 	cases(t, map[string]evaluation{
+		"a ConfigMap without a snapshot": {
+			reason: "no apply gives it an author", policies: []approval.Policy{refusing}, votes: people,
+			subject: approval.Subject{Digest: candidate, Authors: []string{"dev"}, AuthorsKnown: true, UnknownAuthors: live},
+			outcome: approval.Blocked, because: v1alpha2.ReasonAuthorsUnknown, message: "remove it from spec.config.live",
+		},
 		"a deleted optional workload": {
 			reason: "another apply cannot name the user who deleted it", policies: []approval.Policy{refusing}, votes: people,
 			subject: approval.Subject{Digest: candidate, Authors: []string{"dev"}, AuthorsKnown: true, UnknownAuthors: deleted},

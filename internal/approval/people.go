@@ -166,7 +166,7 @@ func newElectorate(policies []Policy, subject Subject) electorate {
 		if p.DenyUnknownAuthor && deniable != "" && !subject.isExcusedBy(p) {
 			e.unknownAuthorDenial = Explanation{
 				Reason: fmt.Sprintf("%s, and policy %s denies unknown authors", deniable, p.Name),
-				Advice: "a person has to apply the change, or the policy has to allow an extra approval instead",
+				Advice: subject.adviseOnUnknownAuthor(),
 			}
 		}
 		if !p.requiresNoApproval() {
