@@ -283,8 +283,9 @@ const (
 	//
 	// On: Approved=False, Ready=False, Released=False, Stalled=True.
 	// Next: with your own credentials, apply the active revision, then apply the change again. If
-	//   no revision was promoted yet, delete the Release and create it again. If the message names an object
-	//   that is older than the policy, ask the owner of the policy to set RequireExtraApproval for one promotion.
+	//   no revision was promoted yet, a countersign-release-owner deletes the Release and the objects that this author wrote.
+	//   Then create them again. If the message names an object that is older than the policy, ask the owner of the policy to set
+	//   RequireExtraApproval for one promotion.
 	// Run: kubectl apply -f ACTIVE.yaml
 	ReasonAuthorsUnknown = "AuthorsUnknown"
 	// ReasonRequirementNotMet: the revision does not meet a requirement of a policy, such as image digests, a
@@ -321,7 +322,7 @@ const (
 	ReasonAborted = "Aborted"
 	// ReasonRolledBack: the revision was rolled back, because it failed or a user requested it.
 	//
-	// On: Ready=False, Released=False, Stalled=True.
+	// On: Approved=False, Ready=False, Released=False, Stalled=True.
 	// Next: find the cause in the message, then apply a fixed template. To try the same template
 	//   again, add an annotation to it. If the rollback was a mistake, a user can reinstate the version.
 	// Run: kubectl get release RELEASE -n NAMESPACE -o jsonpath='{.status.candidate.halted.message}'

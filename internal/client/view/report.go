@@ -428,9 +428,9 @@ func (w *World) rollbackNotes() (notes []string) {
 
 // Review describes a use of break-glass that needs a review.
 func Review(r v1alpha2.PendingReview) string {
-	return fmt.Sprintf("%s used break-glass for %s (%q: %q). "+
+	return fmt.Sprintf("%s used break-glass for %s (%s). "+
 		"The review of this use (ID %s) is due at %s. The next release waits for that review.",
-		r.Requesters(), Style{}.Digest(r.Digest), r.Ticket, r.Reason, r.ID, formatTime(r.DueTime.Time))
+		r.Requesters(), Style{}.Digest(r.Digest), r.QuoteRequests(), r.ID, formatTime(r.DueTime.Time))
 }
 
 // describeColors lists the active revision, the previous revision and the candidate, as far as they exist.
@@ -480,12 +480,15 @@ func (w *World) describeActive() Color {
 func (w *World) describePrevious() Color {
 	previous := w.status().Previous
 	color := w.describePromoted(RolePrevious, summary.VersionsOf(w.status()).Previous, &previous.RevisionStatus)
-	color.About = "available for a rollback during the observation"
+	color.About = "Pods keep running during the observation"
 	if previous.ScaleDownTime != nil {
-		color.About = "available for a rollback until " + formatTime(previous.ScaleDownTime.Time)
+		color.About = "Pods keep running until " + formatTime(previous.ScaleDownTime.Time)
 	}
 	if previous.Unhealthy != "" {
-		color.About += ", but not healthy"
+		color.About += ", but are not healthy"
+	}
+	if !previous.Failed {
+		color.About += "; a later rollback starts them again"
 	}
 	return color
 }

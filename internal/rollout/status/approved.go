@@ -38,10 +38,13 @@ func (r *report) approvedCondition() condition {
 	case r.Gate.PromotionReason() == v1alpha2.SwitchReinstate:
 		return conditionTrue(v1alpha2.ReasonReinstated,
 			r.status.RolledBack.RequestedBy+" reinstates this revision, which was approved before")
+	case r.Gate.IsRolledBack() && !r.keepsReasonAfterRollback():
+		return conditionFalse(v1alpha2.ReasonRolledBack,
+			"The candidate was rolled back, so approvals cannot promote it again. status.history has its approvers")
 	case r.Gate.PromotionReason() == v1alpha2.SwitchBreakGlass:
 		request := r.Gate.BreakGlass
 		return conditionTrue(v1alpha2.ReasonBreakGlass,
-			fmt.Sprintf("%s used break-glass to promote the candidate (%q: %q)", request.Requesters(), request.Ticket, request.Reason))
+			fmt.Sprintf("%s used break-glass to promote the candidate (%s)", request.Requesters(), request.Use().QuoteRequests()))
 	case verdict.Outcome == approval.Approved && r.Gate.PromotionReason() == "" && len(r.status.BreakGlassReviews) > 0:
 		return conditionFalse(v1alpha2.ReasonReviewPending,
 			"All required approvals are present, but a review is missing. "+r.reviewPendingCondition().message)
@@ -69,6 +72,11 @@ func (r *report) approvedCondition() condition {
 		return conditionFalse(verdict.Reason, text.Sentences(verdict.Message, r.breakGlassMessage(), r.exclusionsNote()))
 	}
 	return conditionFalse(verdict.Reason, text.Sentences(r.blockedMessage(), r.breakGlassMessage()))
+}
+
+// keepsReasonAfterRollback is true for a veto, which prevents a reinstatement, and for NoPolicy, which the admission policies read.
+func (r *report) keepsReasonAfterRollback() bool {
+	return r.Gate.Verdict.Reason == v1alpha2.ReasonRejected || r.Gate.Verdict.Reason == v1alpha2.ReasonNoPolicy
 }
 
 // exclusionsNote names the authors of the candidate, so that the team sees who is left to approve.
@@ -129,9 +137,13 @@ func (r *report) reviewPendingCondition() condition {
 	if nobody := approval.WhyNobodyCanReview(r.in.Policies, subject, first.Users()); nobody.Reason != "" {
 		next = "But " + nobody.String() + ". That person runs this, with the verdict justified or unjustified: " + command
 	}
+	requests := first.Ticket + ": " + first.Reason
+	if first.SecondReason != "" {
+		requests = text.BreakGlassRequests(first)
+	}
 	return conditionTrue(reason, fmt.Sprintf(
-		"The break-glass by %s (%s: %s) needs a review. Until then, approvals cannot promote another candidate. %s",
-		first.Requesters(), first.Ticket, first.Reason, next))
+		"The break-glass by %s (%s) needs a review. Until then, approvals cannot promote another candidate. %s",
+		first.Requesters(), requests, next))
 }
 
 // breakGlassMessage says why break-glass does not promote the candidate, although it was requested.
