@@ -87,7 +87,7 @@ spec:
       request.userInfo.username == variables.operator
     messageExpression: >-
       'You cannot write the status of Release ' + request.name + ', because only the operator may: to vote, annotate the ' +
-      'Release with approvals.countersign.dev/my-name=DIGEST'
+      'Release with countersign.dev/approve=DIGEST'
   - expression: >-
       request.resource.resource != 'releaseindexes' || request.userInfo.username == variables.operator ||
       request.operation == 'DELETE' && variables.namespaceControllers.exists(c, c == request.userInfo.username)

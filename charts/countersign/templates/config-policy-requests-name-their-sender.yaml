@@ -243,8 +243,8 @@ spec:
       variables.statements.all(k, !(('receipts.' + k) in variables.oldAnnotations) ||
       variables.oldAnnotations['receipts.' + k].startsWith('v1 ' + variables.user + ' '))
     messageExpression: >-
-      variables.statements[0] + ' of Release ' + variables.name + ' belongs to another user: use your own name, with kubectl ' +
-      'annotate release ' + variables.name + ' ' + variables.statements[0].split('/')[0] + '/my-name=VALUE'
+      variables.statements[0] + ' of Release ' + variables.name + ' belongs to another user: use the annotation ' +
+      'countersign.dev/break-glass or countersign.dev/review instead'
   - expression: >-
       ['receipts.break-glass.countersign.dev/', 'receipts.reviews.countersign.dev/'].all(p,
       !variables.receipts.exists(k, k.startsWith(p) && !(k in variables.oldAnnotations)) ||
@@ -255,7 +255,7 @@ spec:
   - expression: variables.receipts.all(r, variables.statements.exists(k, 'receipts.' + k == r))
     message: >-
       You cannot write receipts.break-glass.countersign.dev/* or receipts.reviews.countersign.dev/*, because only
-      Countersign may: annotate break-glass.countersign.dev/<name> or reviews.countersign.dev/<name> instead
+      Countersign may: annotate countersign.dev/break-glass or countersign.dev/review instead
   - expression: >-
       variables.breakGlass.size() == 0 || !(variables.authorsText.contains('"' + variables.user + '"') ||
       variables.status.?candidate.?authors.orValue([]).exists(a, a == variables.user))

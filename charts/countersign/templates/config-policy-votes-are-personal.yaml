@@ -84,15 +84,21 @@ spec:
       k.startsWith('receipts.approvals.countersign.dev/') && !(k in variables.newAnnotations) &&
       !(k.substring(9) in variables.newAnnotations) && variables.digests.all(d,
       !variables.oldAnnotations[k].contains(' ' + d + ' ') && !variables.oldAnnotations[k].contains(' reject:' + d + ' ')))
-  # Changed votes. A vote without a signature has no effect, so any user can remove it.
-  - name: votes
-    expression: >-
-      variables.changed.filter(k, k.startsWith('approvals.countersign.dev/') && (k in variables.newAnnotations ||
-      ('receipts.' + k) in variables.oldAnnotations && !variables.swept.exists(r, r == 'receipts.' + k)))
   - name: receipts
     expression: >-
       variables.changed.filter(k, k.startsWith('receipts.approvals.countersign.dev/') &&
       !variables.swept.exists(r, r == k))
+  # Votes that keep their value, and get a new signature for this user. All rules for a vote apply to them.
+  - name: repeated
+    expression: >-
+      variables.receipts.map(r, r.substring(9)).filter(v, v in variables.newAnnotations &&
+      variables.newAnnotations[?v] == variables.oldAnnotations[?v] &&
+      variables.newAnnotations[?('receipts.' + v)].orValue('').startsWith('v1 ' + variables.user + ' ' + variables.newAnnotations[v] + ' '))
+  # Changed and repeated votes. A vote without a signature has no effect, so any user can remove it.
+  - name: votes
+    expression: >-
+      variables.changed.filter(k, k.startsWith('approvals.countersign.dev/') && (k in variables.newAnnotations ||
+      ('receipts.' + k) in variables.oldAnnotations && !variables.swept.exists(r, r == 'receipts.' + k))) + variables.repeated
   - name: comments
     expression: >-
       variables.changed.filter(k, k.startsWith('comments.approvals.countersign.dev/') &&
@@ -183,6 +189,12 @@ spec:
     messageExpression: >-
       'You cannot confirm a restore of Release ' + variables.name + ', because only a cluster administrator may, and only ' +
       'while the Release waits for it: check it with kubectl describe release ' + variables.name
+  # The webhook moves these annotations to the user's own key. If one were stored, the next writer would vote.
+  - expression: >-
+      ['approve', 'reject', 'comment', 'withdraw', 'break-glass', 'review'].all(k, !(('countersign.dev/' + k) in variables.newAnnotations))
+    message: >-
+      The webhook countersign did not process your vote, break-glass or review: ask the platform team to run kubectl get
+      mutatingwebhookconfiguration countersign
   - expression: >-
       variables.changed.all(k, !(k in variables.newAnnotations) || k.matches(
       r'^((receipts\.|comments\.)?approvals|(receipts\.)?(break-glass|reviews))\.countersign\.dev/|^(receipts\.)?countersign\.dev/(authors|restore)$|' +
@@ -190,7 +202,7 @@ spec:
       r'^receipts\.countersign\.dev/deletions$|^countersign\.dev/never-restore$'))
     messageExpression: >-
       'Countersign does not know the annotation ' + variables.changed.filter(k, k in variables.newAnnotations)[0] + ' of a ' +
-      'Release: use approvals.countersign.dev/<name> to vote, or countersign.dev/rollback, reinstate, abort, retry or restart'
+      'Release: use countersign.dev/approve, reject, withdraw, break-glass, review, rollback, reinstate, abort, retry or restart'
   - expression: >-
       oldObject != null ||
       (variables.votes.size() == 0 && variables.receipts.size() == 0 && variables.comments.size() == 0)
@@ -251,16 +263,14 @@ spec:
     messageExpression: >-
       'The vote ' + variables.votes[0].substring(26) + ' of Release ' + variables.name + ' belongs to ' +
       variables.oldAnnotations['receipts.' + variables.votes[0]].split(' ')[1] + ': vote under your own name, with the annotation ' +
-      'approvals.countersign.dev/my-name'
+      'countersign.dev/approve or countersign.dev/reject'
   - expression: >-
       variables.votes.all(v, !(v in variables.newAnnotations) || !variables.newAnnotations.exists(k,
       k.startsWith('receipts.approvals.countersign.dev/') && k != 'receipts.' + v &&
       variables.newAnnotations[k].startsWith('v1 ' + variables.user + ' ')))
     messageExpression: >-
-      'You already voted on Release ' + variables.name + ', and each person has one vote: change your vote in the annotation ' +
-      variables.newAnnotations.filter(k, k.startsWith('receipts.approvals.countersign.dev/') &&
-      k != 'receipts.' + variables.votes[0] &&
-      variables.newAnnotations[k].startsWith('v1 ' + variables.user + ' '))[0].substring(9)
+      'You already voted on Release ' + variables.name + ', and each person has one vote: change your vote with the annotation ' +
+      'countersign.dev/approve or countersign.dev/reject'
   - expression: >-
       variables.votes.all(v, !(v in variables.newAnnotations) || variables.newAnnotations.filter(k,
       k.startsWith('receipts.approvals.countersign.dev/')).size() <= 32)
@@ -269,7 +279,7 @@ spec:
   - expression: variables.receipts.all(r, variables.votes.exists(v, 'receipts.' + v == r))
     message: >-
       You cannot write receipts.approvals.countersign.dev/*, because only Countersign may: to vote, annotate
-      approvals.countersign.dev/<name>
+      countersign.dev/approve
   - expression: >-
       variables.comments.all(c, variables.newAnnotations[?('receipts.' + c.substring(9))].orValue('')
       .startsWith('v1 ' + variables.user + ' '))
@@ -286,7 +296,7 @@ spec:
       .namespace(request.namespace).name(variables.name).check('update').allowed()
     messageExpression: >-
       'You can only approve, reject or pause Release ' + variables.name + ', and this request does none of that: to approve, ' +
-      'annotate it with approvals.countersign.dev/<name>=<digest>, as kubectl describe release ' + variables.name + ' shows'
+      'annotate it with countersign.dev/approve=DIGEST, as kubectl describe release ' + variables.name + ' shows'
   - expression: >-
       !variables.revisionChanged || variables.user.startsWith('system:') || variables.identified
     messageExpression: >-
