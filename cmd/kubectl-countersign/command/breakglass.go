@@ -82,8 +82,8 @@ func (p *plugin) reviewBreakGlass(ctx context.Context, s *session.Session, w *vi
 	if err := s.Review(ctx, rel, person.User, r.ID, verdict, comment); err != nil {
 		return err
 	}
-	p.printLine("%s reviewed the break-glass for %s by %s (%s: %s) as %s.",
-		person.User, p.outputStyle().Digest(r.Digest), r.Requesters(), r.Ticket, r.Reason, verdict)
+	p.printLine("%s reviewed the break-glass for %s by %s (%s) as %s.",
+		person.User, p.outputStyle().Digest(r.Digest), r.Requesters(), r.QuoteRequests(), verdict)
 	return nil
 }
 

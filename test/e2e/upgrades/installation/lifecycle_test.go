@@ -106,17 +106,6 @@ func upgradeDuringApproval(t *testing.T, app *framework.App, chart string) (dige
 	return digest
 }
 
-// podNames returns the sorted names of the running Pods in the application's namespace.
-func podNames(t *testing.T, app *framework.App) (names []string) {
-	for _, pod := range app.Pods(t, nil) {
-		if pod.Status.Phase == corev1.PodRunning && pod.DeletionTimestamp == nil {
-			names = append(names, pod.Name)
-		}
-	}
-	slices.Sort(names)
-	return names
-}
-
 // killLeaderDuringPromotion kills the leader after it has recorded a switch, and before it has updated the Service. It returns
 // the epoch of the completed switch, because each denied attempt uses up one.
 func killLeaderDuringPromotion(t *testing.T, app *framework.App, digest string) (epoch int64) {
