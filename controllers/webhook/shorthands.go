@@ -125,7 +125,8 @@ func (r *request) expandStatement(k receipt.Kind, value string) error {
 	subject, _, _ := strings.Cut(value, ";")
 	key := k.Prefix + k.SuffixFor(r.old, r.user, subject)
 	if stored, has := r.oldAnnotation(key); has && stored == value {
-		return deny("Repeated", "You already sent this %s.\nTo replace it, change its text. See its effect: %s", k.Noun, r.kubectlDescribe())
+		return deny("Repeated", "You already sent this %s.\nTo replace it, change its text. See its effect: %s",
+			k.Noun, r.kubectlDescribe())
 	}
 	r.annotations[key] = value
 	return nil

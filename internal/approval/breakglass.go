@@ -69,7 +69,8 @@ func (g *BreakGlassRequest) Use() v1alpha2.BreakGlassUse {
 	first := g
 	second := cmp.Or(g.Second, &BreakGlassRequest{})
 	if g.Second != nil && second.At.Before(first.At) {
-		first, second = second, first
+		first = g.Second
+		second = g
 	}
 	return v1alpha2.BreakGlassUse{
 		ID:           g.ID,

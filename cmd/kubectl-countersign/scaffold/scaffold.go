@@ -261,7 +261,9 @@ func (a *application) nameVolatileDataStores() {
 }
 
 func mayOutlivePod(v corev1.Volume) bool {
-	return v.EmptyDir == nil && v.Ephemeral == nil && v.ConfigMap == nil && v.Secret == nil && v.Projected == nil && v.DownwardAPI == nil
+	isTemporary := v.EmptyDir != nil || v.Ephemeral != nil
+	isFromAPI := v.ConfigMap != nil || v.Secret != nil || v.Projected != nil || v.DownwardAPI != nil
+	return !isTemporary && !isFromAPI
 }
 
 // explainReplacement names a difference from plain Kubernetes, where an unchanged Deployment keeps its Pods.

@@ -193,7 +193,8 @@ func (w *World) BreakGlassNeedsSecondPerson() bool {
 		signed, ok := unverifiedStatement(annotations[receipt.BreakGlass.ReceiptPrefix+suffix])
 		if ok && signed.User != w.Person.User && signed.Digest == subject.Digest {
 			requests = append(requests, approval.BreakGlassRequest{
-				Digest: signed.Digest, Ticket: signed.Ticket, Reason: signed.Reason, User: signed.User, Groups: signed.Groups, At: signed.At,
+				Digest: signed.Digest, Ticket: signed.Ticket, Reason: signed.Reason,
+				User: signed.User, Groups: signed.Groups, At: signed.At,
 			})
 		}
 	}

@@ -235,8 +235,8 @@ func (c *Candidate) adviceOnChangedNeighbors(caller string) string {
 		return ""
 	}
 
-	advice := fmt.Sprintf("Until the promotion, Services reach only the active revision. If %s needs the new version of %s, release that first",
-		caller, wording.Few(changed, 3))
+	advice := fmt.Sprintf("Until the promotion, Services reach only the active revision. "+
+		"If %s needs the new version of %s, release that first", caller, wording.Few(changed, 3))
 	if canBeAliased {
 		advice += ", or " + adviceOnRevisionServices
 	}

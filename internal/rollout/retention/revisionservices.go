@@ -43,7 +43,8 @@ func restoreRevisionServices(in *world.World, out *effect.Output, r promoted.Rev
 // deleteUnusedRevisionServices deletes the Services that belong to no revision in the status, no Deployment and no Pod.
 func deleteUnusedRevisionServices(in *world.World, out *effect.Output, status *v1alpha2.ReleaseStatus) {
 	for _, svc := range in.RevisionServices {
-		isInDeployment := in.InColors(v1alpha2.Blue, v1alpha2.Green).Any(func(d *world.Instance) bool { return d.RevisionHash == svc.Label })
+		runsRevision := func(d *world.Instance) bool { return d.RevisionHash == svc.Label }
+		isInDeployment := in.InColors(v1alpha2.Blue, v1alpha2.Green).Any(runsRevision)
 		if !svc.Terminating && !isInDeployment && !hasLabel(status, svc.Label) && len(podsWithLabel(in, svc.Label)) == 0 {
 			out.Delete(effect.Service, svc.Name, svc.UID, "no revision and no Pod uses this revision Service")
 		}
