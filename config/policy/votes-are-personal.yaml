@@ -184,18 +184,16 @@ spec:
     messageExpression: >-
       'You cannot confirm a restore of Release ' + variables.name + ', because only a cluster administrator may, and only ' +
       'while the Release waits for it: check it with kubectl describe release ' + variables.name
-  # The webhook moves these annotations to the user's own key. If one were stored, the next writer would vote.
-  - expression: >-
-      ['approve', 'reject', 'comment', 'withdraw', 'break-glass', 'review'].all(k, !(('countersign.dev/' + k) in variables.newAnnotations))
-    message: >-
-      The webhook countersign did not process your vote, break-glass or review: ask the platform team to run kubectl get
-      mutatingwebhookconfiguration countersign
+  # The list lacks countersign.dev/approve and its siblings, which the webhook moves to the user's own key.
   - expression: >-
       variables.changed.all(k, !(k in variables.newAnnotations) || k.matches(
       r'^((receipts\.|comments\.)?approvals|(receipts\.)?(break-glass|reviews))\.countersign\.dev/|^(receipts\.)?countersign\.dev/(authors|restore)$|' +
       r'^countersign\.dev/(rollback|reinstate|abort|retry|restart|leave|end-observation)(-by)?$|^countersign\.dev/deferred-replicas$|' +
       r'^receipts\.countersign\.dev/deletions$|^countersign\.dev/never-restore$'))
     messageExpression: >-
+      variables.changed.exists(k, k.matches(r'^countersign\.dev/(approve|reject|comment|withdraw|break-glass|review)$'))
+      ? 'The webhook countersign did not process your vote, break-glass or review: ask the platform team to run kubectl get ' +
+      'mutatingwebhookconfiguration countersign' :
       'Countersign does not know the annotation ' + variables.changed.filter(k, k in variables.newAnnotations)[0] + ' of a ' +
       'Release: use countersign.dev/approve, reject, withdraw, break-glass, review, rollback, reinstate, abort, retry or restart'
   - expression: >-

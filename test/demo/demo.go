@@ -87,11 +87,12 @@ func (d *demo) releaseSecondVersion(t framework.T) {
 	d.showVersions(t, d.Name+"-preview", "v2")
 
 	d.printHeading(t, "Version 2 needs approvals: its author, a vote in another person's name and kubectl --as are denied")
-	_, err := d.TryKubectl(t, framework.Developer, d.approvalArgs(framework.Developer, digest)...)
+	_, err := d.TryKubectl(t, framework.Developer, d.approvalArgs(digest)...)
 	framework.ExpectDenied(t, "the author approves", err, "You changed this release, so you cannot approve it")
-	_, err = d.TryKubectl(t, "mallory", d.approvalArgs(framework.QA, digest)...)
+	voteOfAlice := v1alpha2.VotePrefix + framework.QA + "=" + digest
+	_, err = d.TryKubectl(t, "mallory", "annotate", "release", d.Name, "-n", d.Namespace, "--overwrite", voteOfAlice)
 	framework.ExpectDenied(t, "mallory approves in alice's name", err, `The vote "alice" belongs to alice@example.com`)
-	_, err = d.TryKubectl(t, "mallory", append(d.approvalArgs(framework.QA, digest), "--as", "alice@example.com", "--as-group", "qa")...)
+	_, err = d.TryKubectl(t, "mallory", append(d.approvalArgs(digest), "--as", "alice@example.com", "--as-group", "qa")...)
 	framework.ExpectDenied(t, "mallory impersonates alice", err, "--as")
 
 	d.approveWithKubectl(t, framework.QA, digest)
