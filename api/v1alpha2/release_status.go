@@ -76,6 +76,9 @@ type ReleaseStatus struct {
 	// review has what an approver needs to decide with kubectl alone. Unset unless the phase is AwaitingApproval.
 	// +optional
 	Review *ReviewStatus `json:"review,omitempty"`
+
+	// summaryInputs is a hash of all inputs of review.summary, so that the operator computes it only once.
+	SummaryInputs string `json:"summaryInputs,omitempty" status:"internal"`
 	// toRollBack is the kubectl command that restores the previous revision. Unset if there is none.
 	// +optional
 	// +kubebuilder:validation:MaxLength=512
@@ -990,8 +993,6 @@ type ReviewStatus struct {
 	// toSeeFullDiff is a Bash command that prints all changes, with their values.
 	// +kubebuilder:validation:MaxLength=8192
 	ToSeeFullDiff string `json:"toSeeFullDiff"`
-	// summaryInputs is a hash of all inputs of the summary, so that the operator computes it only once.
-	SummaryInputs string `json:"summaryInputs,omitempty" status:"internal"`
 }
 
 // CandidateSize defines how many Pods a candidate should have.

@@ -26,15 +26,16 @@ const (
 	maxConfigMapsInDiff = 8
 )
 
-// review returns status.review, which kubectl describe prints. Users who may read only the Release see it too, so it has no values.
-func (r *report) review() *v1alpha2.ReviewStatus {
+// review returns status.review and status.summaryInputs. The review is what kubectl describe prints. Users who may read only
+// the Release see it too, so it has no values.
+func (r *report) review() (review *v1alpha2.ReviewStatus, inputsHash string) {
 	if r.status.Phase != v1alpha2.PhaseAwaitingApproval {
-		return nil
+		return nil, ""
 	}
 	digest := r.status.Candidate.Digest
 	after := cmp.Or(r.in.StoredRevision(digest), r.Candidate.Sealed)
 	if after == nil || after.Digest != digest {
-		return nil
+		return nil, ""
 	}
 	var before *revision.Stored
 	if active := r.status.Active; active != nil {
@@ -42,7 +43,7 @@ func (r *report) review() *v1alpha2.ReviewStatus {
 	}
 
 	release := &r.in.Release
-	review := &v1alpha2.ReviewStatus{
+	review = &v1alpha2.ReviewStatus{
 		Approvers:     text.Sentences(r.status.MissingApprovals, r.exclusionsNote()),
 		ToApprove:     wording.ShorthandCommand(release, v1alpha2.ApproveAnnotation, after.Digest),
 		ToReject:      wording.ShorthandCommand(release, v1alpha2.RejectAnnotation, after.Digest),
@@ -52,13 +53,13 @@ func (r *report) review() *v1alpha2.ReviewStatus {
 	// The comparison of two revisions costs more than the rest of a decision.
 	inputs := summaryInputs{Operator: r.in.OperatorVersion, Data: r.in.ConfigMapKeys, Facts: summary.FactsOf(&r.status)}
 	inputs.Facts.Decision = "" // Approvers has that.
-	review.SummaryInputs = inputs.hash(before, after)
-	if stored := release.Status.Review; stored != nil && stored.SummaryInputs == review.SummaryInputs {
+	inputsHash = inputs.hash(before, after)
+	if stored := release.Status.Review; stored != nil && release.Status.SummaryInputs == inputsHash {
 		review.Summary = stored.Summary
 	} else {
 		review.Summary = summarize(before, after, inputs)
 	}
-	return review
+	return review, inputsHash
 }
 
 // summaryInputs has everything besides the two revisions that a summary depends on.

@@ -151,7 +151,7 @@ func (r *report) fillSummary() {
 	if !r.Gate.IsRolledBack() {
 		status.MissingApprovals = text.Clip(gate.MissingApprovalsPhrase(r.Gate.Verdict), 256)
 	}
-	status.Review = r.review()
+	status.Review, status.SummaryInputs = r.review()
 	status.ToRollBack = r.rollbackCommand()
 	status.Conditions = slices.Clone(before.Conditions)
 	r.setConditions()
