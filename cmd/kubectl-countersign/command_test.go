@@ -206,7 +206,7 @@ func TestBreakGlass(t *testing.T) {
 	s.wants(t, nil, "status -A", true, "shop/shop")
 	s.wants(t, nil, "break-glass review shop --verdict justified", false, "shop v1 → v2", "+ |      image: countersign.local/demoapp:v2", `("INC-1": "down")`, "ID b2", "review shop -n shop --id ID")
 	s.wants(t, nil, "break-glass review shop --id a1 --verdict justified", false, "bob@example.com used this break-glass or is an author")
-	s.wants(t, nil, "break-glass review shop --id b2 --verdict justified", true, "by erin@example.com (INC-1: down)")
+	s.wants(t, nil, "break-glass review shop --id b2 --verdict justified", true, `by erin@example.com ("INC-1": "down")`)
 	if got := s.release(t).Annotations[v1alpha2.ReviewPrefix+"bob"]; got != "b2;justified" {
 		t.Errorf("the review is %q", got)
 	}
