@@ -122,6 +122,7 @@ func onlyCandidateDiffers(was, next v1alpha2.ReleaseStatus) bool {
 	same.CandidateVersion = was.CandidateVersion
 	same.Blockers = was.Blockers
 	same.Review = was.Review
+	same.SummaryInputs = was.SummaryInputs
 	same.ToRollBack = was.ToRollBack
 	same.WaitingFor = was.WaitingFor
 	same.WaitingReason = was.WaitingReason

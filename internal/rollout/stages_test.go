@@ -49,7 +49,7 @@ func TestEachFieldHasOneOwner(t *testing.T) {
 	ruling, rest := gate.FromStatus(in, flow, active, cand), retention.PlanDeletion(in, flow, active, cand)
 	verified, inPlace := verification.FromStatus(in), inplace.FromStatus(in)
 	owners := map[string][]string{"Unrecorded": {"evidence"}, "ServiceUIDs": {"evidence"}}
-	for _, name := range strings.Fields("Writes UID OperatorVersion ObservedGeneration WorkloadObservedGeneration URL Checks Replicas Selector Phase ActiveVersion CandidateVersion Internal MissingApprovals Blockers WaitingFor WaitingReason Warnings Conditions Review ToRollBack") {
+	for _, name := range strings.Fields("Writes UID OperatorVersion ObservedGeneration WorkloadObservedGeneration URL Checks Replicas Selector Phase ActiveVersion CandidateVersion Internal MissingApprovals Blockers WaitingFor WaitingReason Warnings Conditions Review SummaryInputs ToRollBack") {
 		owners[name] = []string{"status"}
 	}
 	for stage, fill := range map[string]func(*v1alpha2.ReleaseStatus){
