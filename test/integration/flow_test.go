@@ -124,9 +124,11 @@ func (s *shop) deletedAndServing(t *testing.T) {
 	}
 }
 
-// TestIdleOperatorWritesNothing checks I13: the operator writes nothing while nothing changes.
+// TestIdleOperatorWritesNothing checks I13: the operator writes nothing while nothing changes. It needs a new control plane:
+// the operator records a repaired gate or a rotated key after a delay, so the tests of a pool leave writes behind.
 func TestIdleOperatorWritesNothing(t *testing.T) {
-	exclusivePool.join(t)
+	framework.SkipIfShort(t)
+	startOperatorPlane(t).assignTo(t)
 	s := openShop(t)
 	s.Promote(t, "v1", withEdits(set("spec.scaleDownDelaySeconds", int64(1))))
 	s.promoteAgain(t)
@@ -139,14 +141,14 @@ func TestIdleOperatorWritesNothing(t *testing.T) {
 	start := time.Now()
 	time.Sleep(10 * time.Second) // nothing happens that the test could wait for
 	writes := s.writes(t, start)
-	// Two records are due by the clock: the daily inventory, and the end of an earlier test's broken gate.
-	for range 2 {
-		if i := slices.IndexFunc(writes, func(r framework.Request) bool { return r.Resource == "auditrecords" }); i >= 0 {
-			writes = slices.Delete(writes, i, i+1)
-		}
-	}
+	// The daily inventory is due by the clock.
+	inventories := s.Kubectl(t, framework.Admin, "get", "auditrecords", "-l", v1alpha2.RecordTypeLabel+"=Inventory",
+		"-o", "jsonpath={.items[*].metadata.name}")
+	writes = slices.DeleteFunc(writes, func(r framework.Request) bool {
+		return r.Resource == "auditrecords" && slices.Contains(strings.Fields(inventories), r.Name)
+	})
 	if len(writes) > 0 {
-		t.Errorf("the operator wrote %d times: %s", len(writes), count(writes))
+		t.Errorf("the operator wrote %d times: %s\n%s", len(writes), count(writes), s.Kubectl(t, framework.Admin, "get", "auditrecords"))
 	}
 }
 
