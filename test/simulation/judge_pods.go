@@ -20,6 +20,8 @@ type podLog struct {
 	activations []v1alpha2.RevisionStatus
 	// promotedAt is the version since which each Pod has been part of an active revision.
 	promotedAt map[string]int64
+	// draining has the terminating Pods whose Deployment has had another template.
+	draining map[string]bool
 	// unapprovedSince has the Pods that should terminate.
 	unapprovedSince repairs
 	// neededApproval has the revision hashes of the colors that started after their approval.
@@ -37,6 +39,7 @@ type podLog struct {
 func newPodLog() podLog {
 	return podLog{
 		promotedAt:     map[string]int64{},
+		draining:       map[string]bool{},
 		neededApproval: map[string]bool{},
 		planted:        map[string]bool{},
 		unprotected:    map[string]bool{},
@@ -96,6 +99,9 @@ func (o *oracle) promotedPodsStay(r record) {
 	now, _ := r.after.(*corev1.Pod)
 	if was == nil && activeIn(o.sim.release()) != "" {
 		o.noteIfPromoted(now, &o.activations[len(o.activations)-1])
+	}
+	if now != nil && o.drainsAfterItsRevision(now) {
+		o.draining[now.Name] = true
 	}
 	if !isOperator(r.actor) || was == nil || now == nil {
 		return
@@ -182,11 +188,12 @@ func (o *oracle) wasReplaced(p *corev1.Pod) bool {
 	return o.updateIsOver(p.Labels[v1alpha2.InPlaceLabel])
 }
 
-// drainsAfterItsRevision reports whether a terminating Pod has another template than the Deployment of its color.
+// drainsAfterItsRevision reports whether a terminating Pod has had another template than the Deployment of its color. The same
+// template can return, if a revision Service gets its earlier address again.
 func (o *oracle) drainsAfterItsRevision(p *corev1.Pod) bool {
 	if p.DeletionTimestamp == nil || p.Labels[v1alpha2.ColorLabel] == "" {
 		return false
 	}
 	d := o.sim.deploymentOf(p.Labels[v1alpha2.WorkloadLabel], v1alpha2.Color(p.Labels[v1alpha2.ColorLabel]))
-	return d == nil || p.Labels[templateHashLabel] != o.sim.hashOf(d)
+	return o.draining[p.Name] || d == nil || p.Labels[templateHashLabel] != o.sim.hashOf(d)
 }
