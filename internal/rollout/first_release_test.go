@@ -129,7 +129,7 @@ func TestFirstRelease(t *testing.T) {
 			w.services["shop"].selector = map[string]string{"app": "shop"}
 			w.services["shop"].others = 2
 			w.run()
-			w.wantsStalled(v1alpha2.ReasonSelectorConflict, "give the Pod template other labels")
+			w.wantsStalled(v1alpha2.ReasonSelectorConflict, "a selector that matches only those Pods")
 			w.wantsActions("AddFinalizer")
 		},
 		"a selector with the operator's labels that matches other Pods is a fault": func(t *testing.T) {

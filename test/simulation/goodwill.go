@@ -187,6 +187,8 @@ func (s *sim) followAdvice() {
 		return
 	}
 	blocksFirstRevision := stalled.Reason == v1alpha2.ReasonSelectorConflict && rel.Status.Active == nil
+	// A deleted Release can leave the Deployments of a server that its successor lists only in a later revision.
+	selectsOtherPods := strings.Contains(stalled.Message, "the Deployment of its current Pods")
 	server := slices.IndexFunc(serverApps, func(app string) bool { return strings.Contains(stalled.Message, "Service "+app+" ") })
 	if server >= 0 && strings.Contains(stalled.Message, "kubectl delete service "+serverApps[server]) {
 		s.must(client.IgnoreNotFound(s.server.remove(platform.name, serviceKey(serverApps[server]), nil)))
@@ -201,7 +203,7 @@ func (s *sim) followAdvice() {
 		app := d.Spec.Template.Labels["app"]
 		switch {
 		case labelled(d):
-		case blocksFirstRevision && server >= 0:
+		case (blocksFirstRevision || selectsOtherPods) && server >= 0:
 			if app == serverApps[server] {
 				selector := labels.Merge(d.Spec.Selector.MatchLabels, ownSelector(app))
 				inStorage(s, serviceKey(app), func(svc *corev1.Service) { svc.Spec.Selector = selector })
