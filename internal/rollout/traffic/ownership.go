@@ -348,5 +348,5 @@ func (t *Services) selectorAdvice(svc *world.Service) string {
 		return fmt.Sprintf("Remove the labels of the operator from the selector, and use labels of the current Pods: "+
 			"kubectl edit service %s -n %s", svc.Name, t.in.Release.Namespace)
 	}
-	return "Name the Deployment of its current Pods in spec.workloads, or give the Pod template other labels"
+	return "Name the Deployment of its current Pods in spec.workloads, or give the Service a selector that matches only those Pods"
 }
