@@ -44,7 +44,7 @@ func TestUnknownAuthors(t *testing.T) {
 		"sec/51 with the same people": {reason: "a person with a seat of one policy is not the extra approver of another", policies: []approval.Policy{qa, again}, subject: of(), votes: people[:2],
 			because: v1alpha2.ReasonAwaitingApproval, filled: "2/4", needed: []string{"a/qa=quinn", "c/qa=alice"}, missing: []string{"a/unknownAuthorPolicy:1", "c/unknownAuthorPolicy:1"}},
 		"sec/51 refused": {reason: "a policy can refuse unknown authors", policies: []approval.Policy{qa, refusing}, subject: of(), votes: people,
-			outcome: approval.Blocked, because: v1alpha2.ReasonAuthorsUnknown, message: "policy d denies unknown authors; a person has to apply the active revision"},
+			outcome: approval.Blocked, because: v1alpha2.ReasonAuthorsUnknown, message: "policy d denies unknown authors; behind Argo CD, Flux or a pipeline, ask the platform team to require attestations"},
 		"Expired": {reason: "an approval for the extra seat expires as under the rule that its voter matches", policies: []approval.Policy{ops, with(again, validFor(10*time.Hour))}, subject: of(),
 			votes:   []approval.Vote{people[2], aged(11*time.Hour, yes("alice", "qa")), people[1]},
 			because: v1alpha2.ReasonAwaitingApproval, needed: []string{"b/ops=olga", "c/qa=quinn"}},
