@@ -48,17 +48,28 @@ func (s Subject) explainDenial(denial Explanation) string {
 // so it never replaces their author.
 func (s Subject) adviseOnUnknownAuthor() string {
 	const relaxPolicy = "ask the platform team to set unknownAuthorPolicy to RequireExtraApproval"
+	const requireAttestations = "behind Argo CD, Flux or a pipeline, ask the platform team to require attestations of the manifests " +
+		"(docs/getting-started/regulated-gitops.md). Otherwise, "
 	s.UnknownAuthors = s.UnknownAuthors.Without(v1alpha2.CauseReturned, v1alpha2.CauseUnlisted)
 	var first v1alpha2.UnknownAuthor // The advice is for the cause that the message names.
 	if len(s.UnknownAuthors) > 0 {
 		first = s.UnknownAuthors[0]
 	}
-	isUncut := func(p v1alpha2.Provenance) bool { return p.Subject == v1alpha2.ManifestsSubject && p.Uncut }
+	isOfManifests := func(p v1alpha2.Provenance) bool { return p.Subject == v1alpha2.ManifestsSubject }
+	isUncut := func(p v1alpha2.Provenance) bool { return isOfManifests(p) && p.Uncut }
 	isWorkload := first.Kind == v1alpha2.Deployment || first.Kind == v1alpha2.CronJobKind
+	isAutomation := func(author string) bool { return !s.People.IsPerson(author) }
+	isAttested := ManifestsAttested(s.Provenance)
+	var advice string
+	if !isAttested && slices.ContainsFunc(s.Authors, isAutomation) {
+		advice = requireAttestations
+	}
 
 	switch {
 	case s.describeUnknownAuthor() == "": // It is the author of a commit or of an image.
 		return relaxPolicy
+	case !isAttested && slices.ContainsFunc(s.Provenance, isOfManifests):
+		return "wait for the attestation of the manifests, which names their authors"
 	case first.Cause == v1alpha2.CauseAutomation && slices.ContainsFunc(s.Provenance, isUncut):
 		return "the attestation lacks the commit of the active revision, so revert with a new commit in Git"
 	case first.Cause == v1alpha2.CauseMissing && isWorkload:
@@ -66,19 +77,22 @@ func (s Subject) adviseOnUnknownAuthor() string {
 			"ask the platform team to bind the ClusterRole countersign-deletion-recorder"
 	case first.Cause == v1alpha2.CauseNotCopied:
 		return "remove it from spec.config.live, or " + relaxPolicy
+	case first.Cause == v1alpha2.CauseChanged && first.Kind == v1alpha2.Secret && isAttested:
+		return "no attestation covers a Secret, so remove the Secret from Git and from the cluster, and create it with personal credentials. " +
+			"Or ask the platform team to list a controller that writes it in spec.trustedAutomation"
 	case s.IsFirst:
-		advice := "an apply of the same values keeps their author. A person with the role countersign-release-owner has to " +
+		advice += "a person with the role countersign-release-owner has to " +
 			"delete the Release and each object that this author wrote. Then create them again with personal credentials. " +
-			"That interrupts a running application. Or " + relaxPolicy
+			"That interrupts a running application, but an apply of the same values keeps their author. Or " + relaxPolicy
 		if !s.OnlyAdopts && first.Cause == v1alpha2.CauseChanged {
 			advice += ". To adopt a running application as it is, ask the platform team for an entry in spec.adoptions of the policy"
 		}
 		return advice
 	case first.Cause == v1alpha2.CauseChanged:
-		return "a person has to apply the active revision and then other values, because the same ones keep their unknown author. " +
+		return advice + "a person has to apply the active revision and then other values, because the same ones keep their unknown author. " +
 			"Or " + relaxPolicy
 	}
-	return "a person has to apply the active revision, wait until the Release has no candidate, and apply the change again. " +
+	return advice + "a person has to apply the active revision, wait until the Release has no candidate, and apply the change again. " +
 		"Or " + relaxPolicy
 }
 

@@ -18,6 +18,10 @@ func ExplainUnsignedChange(status *v1alpha2.ReleaseStatus) string {
 		return ""
 	}
 	ref := v1alpha2.ConfigRef{Kind: unsigned[0].Kind, Name: unsigned[0].Name}
+	isAttested := func(p v1alpha2.Provenance) bool { return p.Subject == v1alpha2.ManifestsSubject && p.Commit != "" }
+	if slices.ContainsFunc(status.Candidate.Provenance, isAttested) {
+		return "The attestation of the manifests does not cover it, and no person is known to have written it"
+	}
 	if status.Active != nil && hasObject(&status.Active.RevisionStatus, ref) {
 		return "The webhook was down or too slow to record its author"
 	}
