@@ -147,15 +147,15 @@ func (w *Webhook) denyWildcardRole(
 // approvalSubject returns the candidate with all of its known authors. If their list may be incomplete,
 // doubt says why.
 func (w *Webhook) approvalSubject(r *request) (subject approval.Subject, doubt string) {
-	specAuthors := w.knownAuthors(r)
-	status := &r.old.Status
-	subject = approval.SubjectOf(status, status.Candidate)
-	// People can only vote on a candidate that has the current spec.
-	if !v1alpha2.SpecIsPromoted(status.Candidate.SpecHash, status.Active, status.Candidate) {
-		subject.Authors = append(subject.Authors, specAuthors.Names...)
-	}
-	subject.AuthorsKnown = specAuthors.Known
+	subject = approval.SubjectOf(&r.old.Status, r.old.Status.Candidate)
 	subject.People = w.People
+	if subject.AuthorsKnown {
+		return subject, ""
+	}
+	// People can only vote on a candidate that has the current spec.
+	specAuthors := w.knownAuthors(r)
+	subject.Authors = append(subject.Authors, specAuthors.Names...)
+	subject.AuthorsKnown = specAuthors.Known
 	return subject, specAuthors.Why
 }
 

@@ -42,9 +42,7 @@ var (
 	}
 	noAuthors = Explanation{
 		Reason: "it is unknown who changed this release, so no approval can count",
-		// Only a change of the Release itself gets a new signature of its authors.
-		Advice: "apply the active revision, then apply the change again. " +
-			"If neither changes the Release itself, also change a field of its spec, such as observationSeconds",
+		Advice: "apply the active revision, then apply the change again",
 	}
 )
 

@@ -47,10 +47,12 @@ const (
 	MaxContributors = 1000
 )
 
-// SubjectOf returns a candidate of a Release as a Subject, without knowing whether its authors are complete.
+// SubjectOf returns a candidate of a Release as a Subject. Its authors are known if the spec of the Release is already promoted,
+// because that spec has none. Otherwise, the caller must verify the spec's receipt.
 func SubjectOf(st *v1alpha2.ReleaseStatus, c *v1alpha2.CandidateStatus) Subject {
 	s := Subject{
 		Digest:         c.Digest,
+		AuthorsKnown:   v1alpha2.SpecIsPromoted(c.SpecHash, st.Active, c),
 		Authors:        slices.Clone(c.Authors),
 		Contributors:   c.Contributors,
 		Provenance:     c.Provenance,

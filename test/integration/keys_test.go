@@ -47,6 +47,25 @@ func TestKeyRotation(t *testing.T) {
 	})
 }
 
+// TestReleasesContinueAfterACompromisedKey has a Release that only lists its Deployments, so no later version changes its own spec.
+func TestReleasesContinueAfterACompromisedKey(t *testing.T) {
+	exclusivePool.join(t)
+	s := openWholeChart(t)
+	s.addThirdApprover(t)
+	s.ship(t, "v1", webOnly)
+	s.deploy(t, "v2", webOnly)
+	digest := s.awaitGate(t).Digest
+	s.rotate(t, digest, signingkey.Compromised)
+
+	s.Await(t, "the author of the waiting change is unknown", func(r *v1alpha2.Release) bool { return r.Status.Approvals == "0/3" })
+	for _, approver := range []string{"alice", "bob", "carol"} {
+		s.Approve(t, approver, digest)
+	}
+	s.AwaitActive(t, digest)
+	s.AwaitStable(t)
+	s.ship(t, "v3", webOnly)
+}
+
 // TestForeignKey checks that promotions stop if an attacker adds a key to the ConfigMap, until
 // somebody requests a new key from the operator.
 func TestForeignKey(t *testing.T) {

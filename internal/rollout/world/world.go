@@ -330,7 +330,7 @@ func (w *World) ValidVotes(c *v1alpha2.CandidateStatus) []approval.ValidVote {
 // ApprovalSubject describes a candidate for package approval.
 func (w *World) ApprovalSubject(c *v1alpha2.CandidateStatus) approval.Subject {
 	subject := approval.SubjectOf(&w.Release.Status, c)
-	subject.AuthorsKnown = w.Authors.Known
+	subject.AuthorsKnown = subject.AuthorsKnown || w.Authors.Known
 	subject.People = w.People
 	return subject
 }
