@@ -277,7 +277,7 @@ func (b *Batch) prepareVote(ctx context.Context, it *Item, w *view.World, you *v
 		}
 	}
 
-	suffix := SuffixOf(rel, you.User, receipt.Vote)
+	suffix := receipt.Vote.SuffixFor(rel, you.User, it.Digest)
 	doneMessage := fmt.Sprintf("%s %s candidate %s", you.User, pastTense, it.Versions.Candidate)
 	it.markReady(effect, doneMessage, func(ctx context.Context) error {
 		return it.session.writeVote(ctx, it.Release, suffix, value, b.Comment)
@@ -286,7 +286,7 @@ func (b *Batch) prepareVote(ctx context.Context, it *Item, w *view.World, you *v
 }
 
 func (b *Batch) prepareBreakGlass(it *Item, w *view.World, user string) {
-	suffix := SuffixOf(&w.Release, user, receipt.BreakGlass)
+	suffix := receipt.BreakGlass.SuffixFor(&w.Release, user, it.Digest)
 	request := map[string]any{v1alpha2.BreakGlassPrefix + suffix: it.Digest + ";" + b.Comment}
 	effects := w.Ahead()
 	doneMessage := user + " uses break-glass for candidate " + it.Versions.Candidate

@@ -19,7 +19,6 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/countersign/countersign/api/v1alpha2"
-	"github.com/countersign/countersign/internal/approval"
 	"github.com/countersign/countersign/internal/approval/receipt"
 	"github.com/countersign/countersign/internal/summary"
 	"github.com/countersign/countersign/internal/text/wording"
@@ -147,17 +146,6 @@ func noRollbackTargetError(rel *v1alpha2.Release, now time.Time) error {
 	return fmt.Errorf("Release %s has no earlier revision to roll back to\n%s", rel.Name, advice)
 }
 
-// SuffixOf returns the suffix that the user had before, or a free one with the user's name.
-func SuffixOf(rel *v1alpha2.Release, user string, kind receipt.Kind) string {
-	if suffix, owns := kind.SuffixOf(rel, user); owns {
-		return suffix
-	}
-	return approval.SuggestSuffix(user, func(suffix string) bool {
-		_, taken := rel.Annotations[kind.ReceiptPrefix+suffix]
-		return taken
-	})
-}
-
 // ErrNoVote is the error of OwnVote for a user without a vote.
 var ErrNoVote = errors.New("the user has no vote")
 
@@ -267,5 +255,5 @@ func (s *Session) Review(ctx context.Context, rel *v1alpha2.Release, user, id, v
 	if comment != "" {
 		value += ";" + comment
 	}
-	return s.Annotate(ctx, rel, map[string]any{v1alpha2.ReviewPrefix + SuffixOf(rel, user, receipt.BreakGlassReview): value})
+	return s.Annotate(ctx, rel, map[string]any{v1alpha2.ReviewPrefix + receipt.BreakGlassReview.SuffixFor(rel, user, id): value})
 }
