@@ -43,7 +43,11 @@ workflows() { # without shellcheck and pyflakes, so that the result is the same 
   done
 }
 
-macos() { hack/run verify/macos "${modules[@]}"; }
+macos() {
+  for module in "${modules[@]}"; do
+    GOOS=darwin GOARCH=arm64 go -C "$module" vet ./...
+  done
+}
 
 api() {
   hack/gen/crd/generate.sh "$aside/crd"
@@ -97,7 +101,7 @@ hack/unless-passed.sh celcost test/celcost -- go -C test/celcost vet ./...
 part prose_of_docs hack/tools/{go.mod,prose} '*.md' docs
 part prose_of_go hack/tools/{go.mod,prose} '*.go'
 part workflows '*/go.mod' config/samples/pipelines/github config/samples/directory .github .ci 'test/e2e/*/doc.go'
-part macos hack/verify/macos hack/cluster go.mod $(git grep -lE '"syscall"|x/sys/unix|^//go:build' '*.go') # only these files depend on the system
+part macos hack/cluster go.mod $(git grep -lE '"syscall"|x/sys/unix|^//go:build' '*.go') # only these files depend on the system
 part api api config/crd docs/reference/api.md hack/gen/crd hack/gen/reference/api hack/boilerplate.go.txt go.mod hack/go.mod
 part chart hack/gen/chart charts config docs/reference/helm-values.md
 
