@@ -7,8 +7,10 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
-	"strings"
 	"testing"
+
+	"github.com/countersign/countersign/test/framework"
+	"github.com/countersign/countersign/test/framework/page"
 )
 
 // reads matches the commands of the plugin whose output is in its golden files.
@@ -17,32 +19,19 @@ var reads = regexp.MustCompile(`^kubectl countersign (status|diff|history|doctor
 // TestPluginShowsItsGoldenFiles checks that docs/reference/plugin.md shows the output in the plugin's golden
 // files.
 func TestPluginShowsItsGoldenFiles(t *testing.T) {
-	source, err := os.ReadFile(filepath.Join(root, "docs", "reference", "plugin.md"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	d, err := parse("docs/reference/plugin.md", source)
-	if err != nil {
-		t.Fatal(err)
-	}
+	reference, err := page.Read(root, "docs/reference/plugin.md")
+	framework.Must(t, err)
+	examples, err := reference.Examples()
+	framework.Must(t, err)
 	found := 0
-	for _, p := range d.parts {
-		if !strings.HasPrefix(p.text, prompt) {
+	for _, example := range examples {
+		read := reads.FindStringSubmatch(example.Command)
+		if read == nil {
 			continue
 		}
-		steps, err := session(p.text, p.line+1)
-		if err != nil {
-			t.Fatal(err)
-		}
-		for _, s := range steps {
-			read := reads.FindStringSubmatch(s.command)
-			if read == nil {
-				continue
-			}
-			found++
-			if !inGolden(t, read[1], *s.shown) {
-				t.Errorf("docs/reference/plugin.md:%d: no golden file of %s has this output", s.line, read[1])
-			}
+		found++
+		if !inGolden(t, read[1], example.Output) {
+			t.Errorf("docs/reference/plugin.md: no golden file has the output of %s", example.Command)
 		}
 	}
 	if found < 3 {

@@ -16,6 +16,7 @@ import (
 
 	"github.com/countersign/countersign/hack/cluster/local"
 	"github.com/countersign/countersign/test/framework"
+	"github.com/countersign/countersign/test/framework/page"
 )
 
 // clusterName is a separate cluster, so that the tests do not change the one of `make cluster`.
@@ -27,6 +28,8 @@ const (
 	// These pages come last, because they uninstall Countersign and install it in another way.
 	quickstart = "docs/getting-started/quickstart.md"
 	install    = "docs/getting-started/installation.md"
+	// gitOpsGuide needs Argo CD and Flux, so the suite gitops runs it.
+	gitOpsGuide = "docs/getting-started/regulated-gitops.md"
 )
 
 var record = flag.Bool("record", false, "write "+picture+" from the output of "+picturePage)
@@ -36,24 +39,21 @@ func TestMain(m *testing.M) { framework.Main(m) }
 // TestPages has a subtest for each page with commands. They run in order, because they share a kubeconfig and its current context.
 func TestPages(t *testing.T) {
 	framework.RequireRoot(t)
-	documents, err := read(framework.Root(t))
+	pages, err := read(framework.Root(t))
 	framework.Must(t, err)
-	for _, d := range documents {
-		framework.Must(t, d.validate())
-	}
-	checkout := framework.Share(func(t framework.T) string { return setUpCheckout(t, documents[0]) })
+	checkout := framework.Share(func(t framework.T) string { return setUpCheckout(t, pages[0]) })
 
-	for _, d := range documents {
-		if !slices.ContainsFunc(d.parts, part.isExecutable) {
+	for _, d := range pages {
+		if !d.HasCommands() || d.Name == gitOpsGuide {
 			continue
 		}
-		t.Run(filepath.Base(d.name), func(t *testing.T) {
+		t.Run(filepath.Base(d.Name), func(t *testing.T) {
 			dir := checkout(t)
-			if d.name == readme {
+			if d.Name == readme {
 				return // the setup has run it
 			}
-			transcript := runDocument(t, d, dir)
-			if *record && d.name == picturePage {
+			transcript := runPage(t, d, dir)
+			if *record && d.Name == picturePage {
 				framework.Must(t, os.WriteFile(filepath.Join(framework.Root(t), picture), draw(transcript), 0o644))
 			}
 		})
@@ -61,7 +61,7 @@ func TestPages(t *testing.T) {
 }
 
 // setUpCheckout copies the checkout, and runs the page that starts the cluster in that copy.
-func setUpCheckout(t framework.T, firstPage document) (dir string) {
+func setUpCheckout(t framework.T, firstPage page.Page) (dir string) {
 	dir, err := clone(framework.Context(), framework.Root(t))
 	framework.Must(t, err)
 	deleteCluster := func() {
@@ -73,8 +73,20 @@ func setUpCheckout(t framework.T, firstPage document) (dir string) {
 		t.Cleanup(func() { framework.Must(t, os.RemoveAll(dir)) })
 		t.Cleanup(deleteCluster)
 	}
-	runDocument(t, firstPage, dir)
+	runPage(t, firstPage, dir)
 	return dir
+}
+
+// runPage runs a page in the copy of the checkout, and returns the commands that a reader sees.
+func runPage(t framework.T, p page.Page, dir string) []page.Exchange {
+	terminal := page.Open(t, p, page.Options{Dir: dir, Env: []string{local.NameVariable + "=" + clusterName}})
+	defer terminal.Close()
+	defer func() {
+		if t.Failed() {
+			saveArtifacts(t)
+		}
+	}()
+	return terminal.RunAll()
 }
 
 // saveArtifacts saves the namespace that a page has selected for kubectl, or else that of the samples.
@@ -92,31 +104,27 @@ func saveArtifacts(t framework.T) {
 	cluster.SaveArtifacts(t, cmp.Or(kubeconfig.Contexts[kubeconfig.CurrentContext].Namespace, "shop"))
 }
 
-// read returns all documents in the order in which they run.
-func read(root string) ([]document, error) {
+// read returns all pages in the order in which they run.
+func read(root string) ([]page.Page, error) {
 	names, err := filepath.Glob(filepath.Join(root, "docs", "*", "*.md"))
 	if err != nil {
 		return nil, err
 	}
 	slices.SortFunc(names, func(a, b string) int { return cmp.Compare(filepath.Base(a), filepath.Base(b)) })
-	var documents []document
+	var pages []page.Page
 	for _, file := range append([]string{filepath.Join(root, readme), filepath.Join(root, picturePage)}, names...) {
-		source, err := os.ReadFile(file)
-		if err != nil {
-			return nil, err
-		}
 		name, err := filepath.Rel(root, file)
 		if err != nil {
 			return nil, err
 		}
-		d, err := parse(filepath.ToSlash(name), source)
+		d, err := page.Read(root, filepath.ToSlash(name))
 		if err != nil {
 			return nil, err
 		}
-		documents = append(documents, d)
+		pages = append(pages, d)
 	}
-	slices.SortStableFunc(documents, func(a, b document) int { return order(a.name) - order(b.name) })
-	return documents, nil
+	slices.SortStableFunc(pages, func(a, b page.Page) int { return order(a.Name) - order(b.Name) })
+	return pages, nil
 }
 
 func order(name string) int {

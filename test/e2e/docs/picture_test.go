@@ -9,6 +9,8 @@ import (
 	"html"
 	"regexp"
 	"strings"
+
+	"github.com/countersign/countersign/test/framework/page"
 )
 
 // The picture is an SVG with one line of the file for each line of the terminal, so that its changes can be reviewed.
@@ -24,9 +26,6 @@ const (
 	afterScene            = 3.5
 )
 
-// exchange is a command with its real output. A command that is a comment is the title of a new scene.
-type exchange struct{ command, output string }
-
 // row is a line of the terminal, which appears at a time.
 type row struct {
 	class, text string
@@ -38,7 +37,7 @@ var fitting = regexp.MustCompile(fmt.Sprintf(`.{1,%d}(?: |$)|.{%[1]d}`, columns)
 
 // draw returns an animation that shows the scenes one after another, and repeats. A viewer without animations
 // shows the first scene.
-func draw(transcript []exchange) []byte {
+func draw(transcript []page.Exchange) []byte {
 	scenes, total := cut(transcript)
 	rows := 0
 	for _, scene := range scenes {
@@ -74,13 +73,13 @@ func draw(transcript []exchange) []byte {
 	return svg.Bytes()
 }
 
-// cut returns the rows of each scene, and the seconds of all scenes.
-func cut(transcript []exchange) (scenes [][]row, now float64) {
+// cut returns the rows of each scene, and the seconds of all scenes. A command that is a comment is the title of a new scene.
+func cut(transcript []page.Exchange) (scenes [][]row, now float64) {
 	add := func(class, text string) {
 		scenes[len(scenes)-1] = append(scenes[len(scenes)-1], row{class, text, now})
 	}
 	for _, e := range transcript {
-		if title, ok := strings.CutPrefix(e.command, "# "); ok {
+		if title, ok := strings.CutPrefix(e.Command, "# "); ok {
 			if len(scenes) > 0 {
 				now += afterScene
 			}
@@ -90,10 +89,10 @@ func cut(transcript []exchange) (scenes [][]row, now float64) {
 			continue
 		}
 		add("output", "")
-		add("command", prompt+e.command)
+		add("command", "$ "+e.Command)
 		now += afterCommand
 		before := len(scenes[len(scenes)-1])
-		for line := range strings.Lines(e.output) {
+		for line := range strings.Lines(e.Output) {
 			for _, part := range fitting.FindAllString(strings.TrimRight(line, " \n"), -1) {
 				add("output", strings.TrimRight(part, " "))
 			}

@@ -1,7 +1,7 @@
 // Copyright The Countersign Authors.
 // SPDX-License-Identifier: Apache-2.0
 
-package docs
+package page
 
 import (
 	"bufio"
@@ -18,16 +18,13 @@ import (
 	"strings"
 	"syscall"
 	"time"
-
-	"github.com/countersign/countersign/hack/cluster/build"
-	"github.com/countersign/countersign/hack/cluster/local"
 )
 
 // commandDeadline is the time limit of a command. No command needs that long after the cluster's
 // programs are built.
 const commandDeadline = 20 * time.Minute
 
-// shell is a bash process that runs all commands of a document, so that they share their variables.
+// shell is a bash process that runs all commands of a page, so that they share their variables.
 type shell struct {
 	cmd     *exec.Cmd
 	in      io.WriteCloser
@@ -35,14 +32,14 @@ type shell struct {
 	scratch string
 }
 
-func newShell(ctx context.Context, dir string) (*shell, error) {
+func newShell(ctx context.Context, dir string, env []string) (*shell, error) {
 	scratch, err := os.MkdirTemp("", "countersign-docs-")
 	if err != nil {
 		return nil, err
 	}
 	s := &shell{cmd: exec.CommandContext(ctx, "bash", "--noprofile", "--norc"), scratch: scratch}
 	s.cmd.Dir = dir
-	s.cmd.Env = append(slices.DeleteFunc(os.Environ(), isMakeVariable), local.NameVariable+"="+clusterName)
+	s.cmd.Env = append(slices.DeleteFunc(os.Environ(), isMakeVariable), env...)
 	s.cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	s.cmd.Cancel = s.kill
 	read, write, err := os.Pipe()
@@ -138,44 +135,4 @@ func complete(text string) bool {
 	var complaint bytes.Buffer
 	cmd.Stderr = &complaint
 	return cmd.Run() == nil && complaint.Len() == 0
-}
-
-// clone copies the files that git tracks or would track. It always uses the same directory, so that
-// Go can use its build cache.
-func clone(ctx context.Context, root string) (string, error) {
-	cache, err := build.CacheDir()
-	if err != nil {
-		return "", err
-	}
-	dir := filepath.Join(cache, "docs-test")
-	if err := os.RemoveAll(dir); err != nil {
-		return "", err
-	}
-	list := exec.CommandContext(ctx, "git", "ls-files", "-z", "--cached", "--others", "--exclude-standard")
-	list.Dir = root
-	names, err := list.Output()
-	if err != nil {
-		return "", fmt.Errorf("git ls-files: %w", err)
-	}
-	for name := range strings.SplitSeq(strings.TrimSuffix(string(names), "\x00"), "\x00") {
-		if err := copyFile(filepath.Join(root, name), filepath.Join(dir, name)); err != nil && !errors.Is(err, os.ErrNotExist) {
-			return "", err // the file was deleted, but not yet removed from git
-		}
-	}
-	return dir, nil
-}
-
-func copyFile(from, to string) error {
-	info, err := os.Stat(from)
-	if err != nil {
-		return err
-	}
-	content, err := os.ReadFile(from)
-	if err != nil {
-		return err
-	}
-	if err := os.MkdirAll(filepath.Dir(to), 0o755); err != nil {
-		return err
-	}
-	return os.WriteFile(to, content, info.Mode().Perm())
 }

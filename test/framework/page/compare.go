@@ -1,7 +1,7 @@
 // Copyright The Countersign Authors.
 // SPDX-License-Identifier: Apache-2.0
 
-package docs
+package page
 
 import (
 	"regexp"
@@ -28,10 +28,10 @@ func steady(s string) string {
 	return strings.TrimSpace(s)
 }
 
-// left matches the places where a document omits output.
+// left matches the places where a page omits output.
 var left = regexp.MustCompile(`…|\.\.\.`)
 
-// fits reports whether a document shows the printed output, or only its end if whole is false. It
+// fits reports whether a page shows the printed output, or only its end if whole is false. It
 // ignores line breaks and the width of columns.
 func fits(shown, printed string, whole bool) bool {
 	parts := left.Split(steady(shown), -1)

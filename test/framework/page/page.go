@@ -1,12 +1,16 @@
 // Copyright The Countersign Authors.
 // SPDX-License-Identifier: Apache-2.0
 
-package docs
+// Package page runs the commands of a Markdown page, and compares their output with the page. CONTRIBUTING.md explains how to
+// mark a block of commands.
+package page
 
 import (
 	"bytes"
 	"errors"
 	"fmt"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"time"
@@ -16,17 +20,36 @@ import (
 	"github.com/yuin/goldmark/text"
 )
 
-// document is a Markdown file with blocks of commands.
-type document struct {
-	name  string
+// Page is a Markdown file with blocks of commands.
+type Page struct {
+	// Name is the path in the repository.
+	Name  string
 	parts []part
 }
 
-// part is a block of a document with its mark.
+// Read reads a page by its path in the repository at root. It returns an error if a block has no valid mark, or if bash
+// cannot parse its commands.
+func Read(root, name string) (Page, error) {
+	source, err := os.ReadFile(filepath.Join(root, name))
+	if err != nil {
+		return Page{}, err
+	}
+	d, err := parse(name, source)
+	if err != nil {
+		return Page{}, err
+	}
+	return d, d.validate()
+}
+
+// HasCommands reports whether the page has a block to run.
+func (d Page) HasCommands() bool { return slices.ContainsFunc(d.parts, part.isExecutable) }
+
+// part is a block of a page with its mark.
 type part struct {
-	line int
-	mark mark
-	text string // text of the block, or the commands of a hidden one
+	line    int
+	section string // the last heading before the block
+	mark    mark
+	text    string // text of the block, or the commands of a hidden one
 }
 
 func (p part) isExecutable() bool {
@@ -34,7 +57,7 @@ func (p part) isExecutable() bool {
 }
 
 // outputAfter returns the block of output that follows a part, or nil.
-func (d document) outputAfter(index int) *string {
+func (d Page) outputAfter(index int) *string {
 	next := index + 1
 	if next < len(d.parts) && d.parts[next].mark.kind == output {
 		return &d.parts[next].text
@@ -65,22 +88,25 @@ const (
 	within  // limits the time, and the number of commands, from the first visible command
 )
 
-// parse finds the blocks of commands and output in a document, with their marks.
-func parse(name string, source []byte) (document, error) {
-	d := document{name: name}
+// parse finds the blocks of commands and output in a page, with their marks.
+func parse(name string, source []byte) (Page, error) {
+	d := Page{Name: name}
 	var comment ast.Node // the comment with the current mark
 	var pending mark
+	var section string
 	err := ast.Walk(goldmark.DefaultParser().Parse(text.NewReader(source)), func(n ast.Node, entering bool) (ast.WalkStatus, error) {
 		if !entering {
 			return ast.WalkContinue, nil
 		}
 		switch n := n.(type) {
+		case *ast.Heading:
+			section = string(n.Lines().Value(source))
 		case *ast.HTMLBlock:
 			m, commands, err := parseMark(linesOf(n, source))
 			if err != nil {
 				return ast.WalkStop, fmt.Errorf("%s:%d: %w", name, lineOf(n, source), err)
 			}
-			p := part{line: lineOf(n, source), mark: m, text: commands}
+			p := part{line: lineOf(n, source), section: section, mark: m, text: commands}
 			switch m.kind {
 			case unmarked: // another comment
 			case prepare, within:
@@ -91,7 +117,7 @@ func parse(name string, source []byte) (document, error) {
 			}
 			return ast.WalkContinue, nil
 		case *ast.FencedCodeBlock:
-			p := part{line: lineOf(n, source), text: string(n.Lines().Value(source))}
+			p := part{line: lineOf(n, source), section: section, text: string(n.Lines().Value(source))}
 			if comment != nil && n.PreviousSibling() == comment {
 				p.mark = pending
 			}
@@ -174,17 +200,21 @@ func parseWith(argument string) ([]string, error) {
 }
 
 // validate returns an error if a mark is missing or invalid.
-func (d document) validate() error {
+func (d Page) validate() error {
 	var before kind
 	for _, p := range d.parts {
 		switch {
 		case p.mark.kind == unmarked:
 			return fmt.Errorf("%s:%d: this block is not marked; add a comment before it: "+
-				"<!-- run -->, <!-- run: refused -->, <!-- output --> or <!-- not run: REASON -->", d.name, p.line)
+				"<!-- run -->, <!-- run: refused -->, <!-- output --> or <!-- not run: REASON -->", d.Name, p.line)
 		case p.mark.kind == output && before != run && before != refused && before != notRun:
-			return fmt.Errorf("%s:%d: this output follows no block of commands", d.name, p.line)
+			return fmt.Errorf("%s:%d: this output follows no block of commands", d.Name, p.line)
 		case p.mark.kind == prepare && strings.TrimSpace(p.text) == "":
-			return fmt.Errorf("%s:%d: prepare without commands", d.name, p.line)
+			return fmt.Errorf("%s:%d: prepare without commands", d.Name, p.line)
+		case p.isExecutable():
+			if _, err := stepsOf(p, nil); err != nil {
+				return fmt.Errorf("%s:%w", d.Name, err)
+			}
 		}
 		before = p.mark.kind
 	}
