@@ -6,7 +6,8 @@
 set -eu
 cd "$(dirname "$0")/.."
 
-make test-e2e SUITE=web RUN='TestPeopleDecideAndAuditorsReadWhy|TestReportOfAYear'
+make test-e2e SUITE=web RUN='TestPeopleDecideAndAuditorsReadWhy|TestReportOfAYear|TestOutageOfASmallShop'
+cp dist/screenshots/small-outage-first-screen-1280.png docs/images/outage.png
 cp dist/screenshots/report.png docs/images/report.png
 cp dist/screenshots/readme.png docs/images/page.png
 cp dist/screenshots/readme-phone.png docs/images/page-phone.png

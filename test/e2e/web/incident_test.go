@@ -110,6 +110,24 @@ func TestOutage(t *testing.T) {
 	b.inspect("rolled-back")
 }
 
+// The outage of an ordinary application is the picture in docs/operations/web-ui.md.
+func TestOutageOfASmallShop(t *testing.T) {
+	b := newBrowser(t)
+	s := newEmptyShop(t, "retail-us")
+	s.Grant(t, "countersign-release-approver", "sre-oncall")
+	for _, version := range []string{"1.4", "1.5"} {
+		s.deployRetail(t, version, "Use a larger connection pool",
+			"  selector: {matchLabels: {app: shop}}", "  replicas: 3\n  selector: {matchLabels: {app: shop}}",
+			"  services:", "  observationSeconds: 1\n  services:")
+		s.PromoteCandidate(t, s.AwaitCandidate(t))
+		s.AwaitStable(t)
+	}
+	s.crash(t, s.Release(t).Status.Active.Color, "panic: the database allows no more connections")
+	s.AwaitPhase(t, v1alpha2.PhaseUnavailable)
+	b.signIn(onCall, s.path).shows("Outage: 1.5 is not available", "the database allows no more connections", "0/3 Pods ready")
+	b.expectWithoutScrolling("small-outage", "#cause", "#rollback")
+}
+
 // Each action first comes as a forged request, then from a user who may only read, and at last from on-call.
 func TestSecurityActions(t *testing.T) {
 	s := newPlatform(t, "actions", "shop", 1, "v1", "v2")
