@@ -20,7 +20,7 @@ spec:
     groups: [security]
     canVeto: true
   validFor: 12h
-  # Write RequireExtraApproval if Argo CD or Flux applies your Releases.
+  # Argo CD, Flux and pipelines need attestations to name their authors (docs/getting-started/regulated-gitops.md).
   unknownAuthorPolicy: Deny
   requirements:
     start: AfterApproval
@@ -35,6 +35,7 @@ spec:
     #     -----BEGIN PUBLIC KEY-----
     #     ...
     #     -----END PUBLIC KEY-----
+    #   manifests: true
     #   images: ["registry.example.com/shop/*"]
     #   ticketPattern: "^SHOP-[0-9]+$"
   unmanagedWorkloads:

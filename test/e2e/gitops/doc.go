@@ -8,6 +8,7 @@
 //	make test-e2e SUITE=gitops RUN=TestScenarios//veto      # with every tool
 //	make test-e2e SUITE=gitops RUN=TestInstallation         # Argo CD installs Countersign
 //	make test-e2e SUITE=gitops RUN=TestCodeReviews          # Gitea, cosign and Flux
+//	make test-e2e SUITE=gitops RUN=TestRegulatedGuide       # docs/getting-started/regulated-gitops.md
 //
 // Each scenario has its own namespace and Git repository. It commits manifests and approves them, while a client sends
 // requests to the application. It fails if a request is lost, or if a version responds before it is approved. Twelve

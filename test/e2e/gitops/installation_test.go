@@ -21,7 +21,7 @@ func TestInstallationByArgoCD(t *testing.T) {
 	framework.RequireRoot(t)
 	framework.RequirePackages(t, "git", "redis-server")
 	prebuild(t, argoCDBinary, framework.HelmBinary)
-	p := newPlatformWithoutCountersign(t)
+	p := newPlatformWithoutCountersign(t, "gitops")
 	p.LoadOperatorImage(t, framework.HelmOptions{})
 	framework.Must(t, os.Symlink(framework.HelmBinary(t), filepath.Join(p.dir, "helm")))
 	p.startGitServer(t)

@@ -53,22 +53,26 @@ type platform struct {
 }
 
 func newPlatform(t *testing.T) *platform {
-	p := newPlatformWithoutCountersign(t)
+	p := newPlatformWithoutCountersign(t, "gitops")
 	p.Install(t, framework.InstallOptions{})
 	return p
 }
 
 // newPlatformWithoutCountersign starts the cluster, and creates the namespaces and ServiceAccounts of all controllers.
-func newPlatformWithoutCountersign(t *testing.T) *platform {
+func newPlatformWithoutCountersign(t *testing.T, clusterName string) *platform {
 	p := &platform{dir: t.TempDir()}
-	p.Cluster = framework.StartCluster(t, framework.ClusterOptions{Name: "gitops"})
+	p.Cluster = framework.StartCluster(t, framework.ClusterOptions{Name: clusterName})
 	p.Kubectl(t, framework.Admin, "apply", "--server-side", "-f", "test/e2e/gitops/testdata/platform.yaml")
 	return p
 }
 
 // serve serves HTTP on the loopback address of the cluster's network, and returns the URL.
 func (p *platform) serve(t *testing.T, handler http.Handler) string {
-	listener, err := p.Local.Listen("127.0.0.1:0")
+	return p.serveAt(t, "127.0.0.1:0", handler)
+}
+
+func (p *platform) serveAt(t *testing.T, address string, handler http.Handler) string {
+	listener, err := p.Local.Listen(address)
 	framework.Must(t, err)
 	server := &httptest.Server{Listener: listener, Config: &http.Server{Handler: handler}}
 	server.Start()
@@ -131,7 +135,7 @@ func (p *platform) startArgoCD(t *testing.T) {
 		p.Kubectl(t, framework.Admin, "apply", "--server-side", "-n", namespace, "-f", source+"/manifests/base/config/argocd-cm.yaml")
 	}
 	p.Kubectl(t, framework.Admin, "patch", "configmap", "argocd-cm", "-n", argoCD.namespace,
-		"--type=merge", "--patch-file", "config/gitops/argocd/argocd-cm.yaml") // as in docs/user-guide/gitops.md
+		"--type=merge", "--patch-file", "config/gitops/argocd/argocd-cm.yaml") // as in docs/getting-started/regulated-gitops.md
 
 	const verifyScript = "git-verify-wrapper.sh" // Argo CD looks for it on the PATH
 	script, err := os.ReadFile(filepath.Join(source, "hack", verifyScript))

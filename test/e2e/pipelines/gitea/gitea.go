@@ -196,9 +196,14 @@ func (h *Host) Repository(name string, files map[string]string) *Repository {
 	return r
 }
 
+// CredentialHelper returns the value of Git's credential.helper that logs in as a user.
+func CredentialHelper(user string) string {
+	return fmt.Sprintf("!f() { echo username=%s; echo password=%s; }; f", user, password)
+}
+
 // Git runs Git in the checkout as a user.
 func (r *Repository) Git(user string, args ...string) string {
-	helper := fmt.Sprintf("credential.helper=!f() { echo username=%s; echo password=%s; }; f", user, password)
+	helper := "credential.helper=" + CredentialHelper(user)
 	return r.run([]string{"GIT_CONFIG_GLOBAL=" + os.DevNull}, "git",
 		append([]string{"-C", r.Dir, "-c", "user.name=" + user, "-c", "user.email=" + user + "@example.com", "-c", helper}, args...)...)
 }
