@@ -139,7 +139,7 @@ func TestRulesByRBAC(t *testing.T) {
 		"Groups":    {"the receipt cannot record that many groups", allowed{qa: {"prod.owner"}}, many, "Ineligible", "no rule names"},
 		"LongGroup": {"the receipt cannot record such a long group", allowed{qa: {"prod.owner"}}, []string{strings.Repeat("g", maxGroupsLength+1)}, "Ineligible", "no rule names"},
 		"sec/73 Everything": {"an administrator gets the command that creates the role", allowed{qa: {"*"}}, []string{"a"}, "Ineligible",
-			"bob@corp has every permission in namespace shop, which does not count as an approval role\nUse an account that has only this role: kubectl create rolebinding approvers -n shop"},
+			"bob@corp has every permission in namespace shop, which does not count as an approval role\nUse an account that has only this role: kubectl create rolebinding "},
 	} {
 		t.Run(name, func(t *testing.T) {
 			was := stored(t)

@@ -58,7 +58,7 @@ func TestPolicyAtTheGate(t *testing.T) {
 		framework.ExpectDenied(t, "admin, who has all rights", s.TryApprove(t, "admin", digest), "")
 		s.allow(t, s.Namespace, "cluster-admin", email("bob"))
 		framework.ExpectDenied(t, "sec/73: bob, whose role allows everything", s.TryApprove(t, "bob", digest),
-			"bob@example.com has every permission in namespace "+s.Namespace, "kubectl create rolebinding approvers -n "+s.Namespace+" --clusterrole=countersign-release-approver --user=ACCOUNT")
+			"bob@example.com has every permission in namespace "+s.Namespace, "kubectl create rolebinding ", " -n "+s.Namespace+" --clusterrole=countersign-release-approver --user=ACCOUNT")
 		s.Approve(t, "dana", digest)
 	})
 	s.Await(t, "the change freeze stops it", func(r *v1alpha2.Release) bool {

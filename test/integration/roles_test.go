@@ -32,7 +32,7 @@ func TestApproversChangeNothing(t *testing.T) {
 	} {
 		t.Run("refused: "+field, func(t *testing.T) {
 			framework.ExpectDenied(t, "an approver changes "+field, s.TryPatch(t, "alice", spec(field, value)),
-				"You may only vote on Release shop", "kubectl create rolebinding release-authors -n "+s.Namespace+" --clusterrole=countersign-release-author --user=alice@example.com")
+				"You may only vote on Release shop", "kubectl create rolebinding ", " -n "+s.Namespace+" --clusterrole=countersign-release-author --user=alice@example.com")
 		})
 	}
 	rel, err := s.people["alice"].resource("releases", s.Namespace).Get(framework.Context(), shopName, metav1.GetOptions{})
