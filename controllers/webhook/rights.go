@@ -13,6 +13,7 @@ import (
 	"sigs.k8s.io/structured-merge-diff/v6/fieldpath"
 
 	"github.com/countersign/countersign/api/v1alpha2"
+	"github.com/countersign/countersign/internal/approval"
 )
 
 // checkRights denies changes that RBAC does not allow the user, although the API server lets them
@@ -183,9 +184,8 @@ func (w *Webhook) checkOnlyVotesOrMayUpdate(ctx context.Context, r *request) err
 		return deny("Role", "You can only approve, reject or pause Release %s, and this request does none of that.\n%s",
 			r.new.Name, r.explainVoteSyntax())
 	}
-	return deny("Role", "You may only vote on Release %s and pause it, not change it.\n"+
-		"To change it, ask for: kubectl create rolebinding release-authors -n %s --clusterrole=countersign-release-author --user=%s",
-		r.new.Name, r.new.Namespace, r.user)
+	return deny("Role", "You may only vote on Release %s and pause it, not change it.\nTo change it, ask for: %s",
+		r.new.Name, approval.BindRoleCommand(r.new.Namespace, "countersign-release-author", r.user))
 }
 
 type fieldManager struct{ name, operation, subresource string }

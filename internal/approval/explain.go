@@ -64,7 +64,7 @@ func ExplainWildcardRole(user, namespace string) Explanation {
 	return Explanation{
 		Reason: fmt.Sprintf("%s has every permission in namespace %s, which does not count as an approval role", user, namespace),
 		Advice: "use an account that has only this role",
-		Command: fmt.Sprintf("kubectl create rolebinding approvers -n %s --clusterrole=countersign-release-approver --user=ACCOUNT",
+		Command: fmt.Sprintf("kubectl create rolebinding approver-ACCOUNT -n %s --clusterrole=countersign-release-approver --user=ACCOUNT",
 			namespace),
 	}
 }

@@ -4,6 +4,7 @@
 package approval
 
 import (
+	"fmt"
 	"strconv"
 	"strings"
 )
@@ -28,6 +29,13 @@ func SuggestSuffix(user string, taken func(suffix string) bool) string {
 			return suffix
 		}
 	}
+}
+
+// BindRoleCommand returns the command that gives a user a ClusterRole in a namespace. The RoleBinding is named after both,
+// because kubectl create fails if the name exists.
+func BindRoleCommand(namespace, role, user string) string {
+	shortUser := strings.ToLower(SuggestSuffix(user, func(string) bool { return false }))
+	return fmt.Sprintf("kubectl create rolebinding %s-%s -n %s --clusterrole=%[2]s --user=%[4]s", shortUser, role, namespace, user)
 }
 
 func suffixCharacter(c rune) rune {

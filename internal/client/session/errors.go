@@ -71,11 +71,9 @@ func (s *Session) explainMissingRole(err error, verb, resource string) error {
 	if found := forbiddenUser.FindStringSubmatch(err.Error()); found != nil {
 		user = found[1]
 	}
-	role := roleFor(verb, resource)
-	shortUser := strings.ToLower(approval.SuggestSuffix(user, func(string) bool { return false }))
 	return fmt.Errorf("you are not allowed to %s %s in namespace %s\n"+
-		"Ask an administrator to run: kubectl create rolebinding %s-%s -n %s --clusterrole=%s --user=%s\nDetails: %w",
-		verb, resource, s.Namespace, shortUser, role, s.Namespace, role, user, err)
+		"Ask an administrator to run: %s\nDetails: %w",
+		verb, resource, s.Namespace, approval.BindRoleCommand(s.Namespace, roleFor(verb, resource), user), err)
 }
 
 // isAdmissionDenial reports whether an admission policy or webhook denied the request. Its message already

@@ -145,9 +145,8 @@ func (w *World) predictVote(you *You, policies []approval.Policy) {
 	case you.Ineligible:
 		you.Why = "You cannot approve it: " + whyIneligible.String()
 	case person.ReadOnly:
-		you.Why = fmt.Sprintf("You may not write Releases in namespace %s. Ask an administrator to run: "+
-			"kubectl create rolebinding approvers -n %[1]s --clusterrole=countersign-release-approver --user=%s",
-			rel.Namespace, person.User)
+		you.Why = fmt.Sprintf("You may not write Releases in namespace %s. Ask an administrator to run: %s",
+			rel.Namespace, approval.BindRoleCommand(rel.Namespace, "countersign-release-approver", person.User))
 	case len(current.Vetoes) > 0:
 		you.Why = strings.Join(current.Vetoes, ", ") + " rejected this candidate, so no approval can promote it"
 	case approvals != nil && !withApproval.ApproveFrom.IsZero():
