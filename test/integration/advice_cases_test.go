@@ -1,0 +1,406 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package integration
+
+import (
+	"encoding/json"
+	"errors"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/client-go/rest"
+
+	"github.com/countersign/countersign/api/v1alpha2"
+	"github.com/countersign/countersign/test/framework"
+)
+
+// This file has the cases of TestAdvice.
+
+// renewApproval is idle for a minute, which is the minimum of validFor.
+func (s reader) renewApproval(t *testing.T) {
+	s.changePolicy(t, `{"validFor": "1m"}`)
+	s.installFirstVersion(t)
+	digest := s.awaitVersion(t, "v1")
+	s.run(t, "alice", approveLine(digest))
+	s.Await(t, "the approval has expired", func(r *v1alpha2.Release) bool {
+		return slices.ContainsFunc(r.Status.Votes, func(v v1alpha2.VoteStatus) bool {
+			return strings.Contains(v.Message, "it has expired") && strings.Contains(v.Message, "withdraw it and cast it again")
+		})
+	})
+
+	s.run(t, "alice", "kubectl annotate release shop "+v1alpha2.WithdrawAnnotation+"="+digest)
+	s.run(t, "alice", approveLine(digest))
+	s.Approve(t, "bob", digest)
+	s.awaitTraffic(t, "v1", 1)
+}
+
+func (s reader) addNamespaceToPolicy(t *testing.T) {
+	s.addThirdApprover(t) // The objects become older than their policy.
+	s.changePolicy(t, `{"namespaces": ["not-`+s.Namespace+`"]}`)
+	s.awaitOutput(t, "dev", applyLine(t, s.releaseManifest(t), "--dry-run=server"), true, "ask the platform team for one")
+	s.installFirstVersion(t)
+	s.awaitApproved(t, v1alpha2.ReasonNoPolicy, "ask the platform team to add the namespace to one")
+
+	s.run(t, "admin", s.documentedCommand(t, v1alpha2.ReasonNoPolicy))
+	digest := s.awaitVersion(t, "v1")
+	s.awaitOutput(t, "carol", approveLine(digest), true, "")
+	s.PromoteCandidate(t, digest)
+	s.awaitTraffic(t, "v1", 1)
+}
+
+func (s reader) createMissingObjects(t *testing.T) {
+	s.Apply(t, "dev", s.releaseManifest(t))
+	s.awaitMessage(t, v1alpha2.ConditionStalled, "Deployment shop in spec.workloads does not exist. Create it in namespace "+s.Namespace)
+	reads := func(extraIsOptional bool) func(*unstructured.Unstructured) {
+		return first("spec.template.spec.containers", "envFrom", []any{
+			fieldsOf{"configMapRef": fieldsOf{"name": "settings"}},
+			fieldsOf{"secretRef": fieldsOf{"name": "login"}},
+			fieldsOf{"secretRef": fieldsOf{"name": "other", "optional": extraIsOptional}},
+		})
+	}
+	s.applyDeployment(t, "v1", reads(false))
+
+	for _, missing := range []string{"ConfigMap settings", "Secret login"} {
+		_, message, _ := strings.Cut(s.awaitMessage(t, v1alpha2.ConditionStalled, missing+" does not exist"), missing)
+		s.run(t, "dev", commandAfter(t, message, "or create it"))
+	}
+	wantsOutput(t, s.awaitMessage(t, v1alpha2.ConditionStalled, "Secret other does not exist"), true, []string{"set optional: true there"})
+
+	key := fieldsOf{"configMapKeyRef": fieldsOf{"name": "settings", "key": "level"}}
+	readsKey := first("spec.template.spec.containers", "env", []any{fieldsOf{"name": "LEVEL", "valueFrom": key}})
+	s.applyDeployment(t, "v1", reads(true), readsKey)
+	edit := commandAfter(t, s.awaitMessage(t, v1alpha2.ConditionStalled, "ConfigMap settings has no key level"), "or add it")
+	s.run(t, "dev", `KUBE_EDITOR="perl -pi -e 's/^kind:/data: {level: quiet}\nkind:/'" `+edit)
+	s.promoteVersion(t, "v1")
+}
+
+// resolveLiveConfig begins with the advice for a missing ConfigMap, which leads to the next problem under this policy.
+func (s reader) resolveLiveConfig(t *testing.T) {
+	s.addThirdApprover(t)
+	s.changePolicy(t, `{"unknownAuthorPolicy": "Deny"}`)
+	s.awaitValid(t, "True", "")
+	s.Apply(t, "dev", s.releaseManifest(t))
+	readsSettings := first("spec.template.spec.containers", "envFrom", []any{fieldsOf{"configMapRef": fieldsOf{"name": "settings"}}})
+	s.applyDeployment(t, "v1", readsSettings)
+	const pattern = `add (\{.*?\}) to spec\.config\.live`
+	entry := findInMessage(t, s.awaitMessage(t, v1alpha2.ConditionStalled, "ConfigMap settings does not exist"), pattern)
+	live := set("spec.config.live", []any{object(t, "{apiVersion: v1, kind: Entry, entry: "+entry+"}").Object["entry"]})
+	s.Apply(t, "dev", s.releaseManifest(t, live))
+	s.writeSettings(t, "dev", "one")
+	s.awaitApproved(t, v1alpha2.ReasonAuthorsUnknown, "remove it from spec.config.live")
+
+	s.Apply(t, "dev", s.releaseManifest(t))
+	s.promoteVersion(t, "v1")
+
+	s.Apply(t, "dev", s.releaseManifest(t, live))
+	s.applyDeployment(t, "v2", readsSettings)
+	message := s.awaitMessage(t, v1alpha2.ConditionApproved, "remove it from spec.config.live")
+	s.changePolicy(t, `{"unknownAuthorPolicy": "`+findInMessage(t, message, `set unknownAuthorPolicy to (\w+)`)+`"}`)
+	s.awaitOutput(t, "carol", approveLine(s.awaitVersion(t, "v2")), true, "")
+	s.promoteVersion(t, "v2")
+}
+
+func (s reader) awaitMissingHook(t *testing.T, advice string) *v1alpha2.Release {
+	t.Helper()
+	s.installFirstVersion(t, withHookStep)
+	return s.Await(t, "the status says: "+advice, func(r *v1alpha2.Release) bool { return strings.Contains(r.Status.WaitingFor, advice) })
+}
+
+func (s reader) markHookOptional(t *testing.T) {
+	s.awaitMissingHook(t, "mark it as optional")
+	optional := first("spec.prePromotionJobs", "jobRef", fieldsOf{"name": "migrate-*", "optional": true})
+	s.Apply(t, "dev", s.releaseManifest(t, withHookStep, optional))
+	s.promoteVersion(t, "v1")
+}
+
+func (s reader) applyMissingHook(t *testing.T) {
+	before := s.awaitMissingHook(t, "apply the manifests again")
+	s.runHook(t, "v1")
+	s.installFirstVersion(t, withHookStep)
+	s.AwaitCandidateAfter(t, before.Status.RevisionNumber)
+	s.promoteVersion(t, "v1")
+}
+
+// adoptRegulatedSample gives the policy of this namespace the spec of the sample.
+func (s reader) adoptRegulatedSample(t *testing.T) {
+	t.Helper()
+	raw, err := os.ReadFile(filepath.Join(configDirectory, "samples", "policies", "regulated.yaml"))
+	framework.Must(t, err)
+	sample := documents(t, raw)
+	policy := sample[0]
+	template := sample[1]
+	template.SetName(s.Namespace)
+	s.Create(t, template)
+	set("spec.namespaces", []any{s.Namespace})(policy)
+	set("spec.requirements.checkTemplates", []any{template.GetName()})(policy)
+	spec, err := json.Marshal(policy.Object["spec"])
+	framework.Must(t, err)
+	s.changePolicy(t, string(spec))
+}
+
+// meetRequirements ends before the approval, because the check of the sample cannot reach a simulated Pod.
+func (s reader) meetRequirements(t *testing.T) {
+	s.adoptRegulatedSample(t)
+	denial := s.awaitOutput(t, "dev", applyLine(t, s.releaseManifest(t), "--dry-run=server"), false, "does not use CheckTemplate")
+	stage := findInMessage(t, denial, `spec\.checks\.(\w+) does not use`)
+	template := findInMessage(t, denial, `add a check with templateRef: \{name: (.*?)\}`)
+	seconds, err := strconv.ParseInt(findInMessage(t, denial, `spec\.observationSeconds is 1; write at least (\d+)`), 10, 64)
+	framework.Must(t, err)
+	check := checks(stage, fieldsOf{"name": "healthy", "templateRef": fieldsOf{"name": template}})
+	s.installFirstVersion(t, check, set("spec.observationSeconds", seconds))
+
+	message := s.awaitMessage(t, v1alpha2.ConditionStalled, "restricted")
+	wantsOutput(t, message, true, []string{"allowPrivilegeEscalation", "capabilities", "runAsNonRoot", "seccompProfile"})
+	s.applyDeployment(t, "v1", first("spec.template.spec.containers", "securityContext", fieldsOf{
+		"runAsNonRoot": true, "allowPrivilegeEscalation": false,
+		"capabilities": fieldsOf{"drop": []any{"ALL"}}, "seccompProfile": fieldsOf{"type": "RuntimeDefault"},
+	}))
+	s.Approve(t, "alice", s.AwaitCandidate(t))
+}
+
+func (s reader) allowUnmanagedPod(t *testing.T) {
+	s.regulate(t, "")
+	const start = "kubectl run db --image=" + dbImage
+	denial := s.awaitOutput(t, "dev", start+" --dry-run=server", false, "belongs to no Release")
+	policy := findInMessage(t, denial, `an exception in unmanagedWorkloads\.except of ApprovalPolicy (\S+)`)
+	s.run(t, "admin", "kubectl patch approvalpolicy "+policy+
+		` --type=merge -p 'spec: {unmanagedWorkloads: {except: [{name: db, images: ["`+dbImage+`"]}]}}'`)
+	s.awaitOutput(t, "dev", start, true, "created")
+
+	const exec = "kubectl exec db -- true"
+	denial = s.awaitOutput(t, "dev", exec, false, "You cannot run commands in Pod db")
+	verb := findInMessage(t, denial, `the verb (\w+) on`)
+	resource := findInMessage(t, denial, `the verb \w+ on (\w+) in namespace `+s.Namespace)
+	s.run(t, "admin", "kubectl create role debug --verb="+verb+" --resource="+resource+" && "+
+		"kubectl create rolebinding debug --role=debug --user="+email("dev"))
+	framework.Eventually(t, "the API server admits the command", func() error {
+		if out, _ := s.try(t, "dev", exec); strings.Contains(strings.ToLower(out), "forbidden") { // No kubelet responds, so it still fails.
+			return errors.New(out)
+		}
+		return nil
+	})
+}
+
+// bindRoles begins with the RoleBinding of the tutorial, which lacks the group product.
+func (s reader) bindRoles(t *testing.T) {
+	s.run(t, "admin", "kubectl create rolebinding approvers --clusterrole=countersign-release-approver --group=qa")
+	s.setPolicy(t, "rules: [{name: product, requiredApprovals: 1, groups: [product]}]")
+	s.installFirstVersion(t)
+	digest := s.awaitVersion(t, "v1")
+
+	const status = "kubectl countersign status shop"
+	s.addUser(t, "pipeline", s.asAccount(t, s.Namespace, "default"))
+	s.run(t, "admin", commandAfter(t, s.awaitOutput(t, "pipeline", status, false, "you are not allowed"), "Ask an administrator to run"))
+	s.awaitOutput(t, "pipeline", status, true, "AwaitingApproval")
+
+	s.allow(t, s.Namespace, "countersign-release-viewer", "group:product")
+	s.run(t, "admin", commandAfter(t, s.awaitOutput(t, "carol", status, true, "You may not write"), "Ask an administrator to run"))
+	s.awaitOutput(t, "carol", "kubectl countersign approve shop --digest "+digest, true, "approved")
+	s.awaitTraffic(t, "v1", 1)
+
+	const change = `kubectl patch release shop --type=merge -p '{"spec":{"observationSeconds":2}}' --dry-run=server`
+	for _, approver := range []string{"carol", "alice"} {
+		s.run(t, "admin", commandAfter(t, s.awaitOutput(t, approver, change, false, "You may only vote"), "To change it, ask for"))
+		s.awaitOutput(t, approver, change, true, "patched")
+	}
+}
+
+// bindApprovalRole begins with the policy and the RoleBinding of the installation guide.
+func (s reader) bindApprovalRole(t *testing.T) {
+	s.run(t, "admin", "kubectl create rolebinding approvers --clusterrole=countersign-release-approver --user="+email("bob"))
+	s.setPolicy(t, "rules: [{name: approvers, requiredApprovals: 1, approvers: RBAC}]")
+	s.allow(t, s.Namespace, "cluster-admin", email("erin"))
+	s.installFirstVersion(t)
+	approve := approveLine(s.awaitVersion(t, "v1"))
+
+	command := commandAfter(t, s.awaitOutput(t, "erin", approve, false, "has every permission"), "an account that has only this role")
+	s.run(t, "admin", strings.ReplaceAll(command, "ACCOUNT", email("carol")))
+	s.awaitOutput(t, "carol", approve, true, "")
+	s.awaitTraffic(t, "v1", 1)
+}
+
+func (s reader) correctApprovals(t *testing.T) {
+	s.allow(t, s.Namespace, "countersign-release-approver", "group:product")
+	s.installFirstVersion(t)
+	stale := s.awaitVersion(t, "v1")
+	s.applyDeployment(t, "v2")
+	current := s.awaitVersion(t, "v2")
+
+	// The author and a user in the wrong group learn who can approve. Alice has an old digest.
+	ofAuthor := s.says(t, "dev", approveLine(current), false, "you cannot approve it", "Still needed", "qa", "security")
+	s.says(t, "carol", approveLine(current), false, "no rule names", "approver of one of these rules", "qa", "security")
+	ofAlice := s.says(t, "alice", approveLine(stale), false)
+	for approver, details := range map[string]string{
+		"bob":   commandAfter(t, ofAuthor, "Details"),
+		"alice": findInMessage(t, ofAlice, `(?m)(kubectl describe .*?)\.?$`),
+	} {
+		description := s.awaitOutput(t, approver, details, true, v1alpha2.ApproveAnnotation+"="+current)
+		s.run(t, approver, commandAfter(t, description, "To Approve"))
+	}
+	s.awaitTraffic(t, "v2", 1)
+}
+
+func (s reader) liftHolds(t *testing.T) {
+	s.setPolicy(t, "changeFreeze: {reason: INC-1}, rules: [{name: owner, requiredApprovals: 1, users: ["+email("dev")+"]}]")
+	freeze := object(t, "{apiVersion: countersign.dev/v1alpha2, kind: ApprovalPolicy, metadata: {name: "+s.Namespace+"-freeze}, "+
+		"spec: {namespaces: ["+s.Namespace+"], changeFreeze: {reason: INC-2}}}")
+	s.Create(t, freeze)
+	s.installFirstVersion(t, set("spec.paused", true))
+	s.AwaitCondition(t, v1alpha2.ConditionPaused, v1alpha2.ReasonPaused)
+	s.run(t, "dev", s.documentedCommand(t, v1alpha2.ReasonPaused))
+	digest := s.awaitVersion(t, "v1")
+
+	s.awaitOutput(t, "dev", "kubectl describe release shop", true, "Add approvers to the rule") // Its only approver is the author.
+	s.repolicy(t, `[{"op":"add","path":"/spec/rules/0/users/-","value":"`+email("alice")+`"}]`)
+	s.awaitOutput(t, "alice", approveLine(digest), true, "")
+
+	for _, reason := range []string{"INC-1", "INC-2"} {
+		s.run(t, "admin", commandAfter(t, s.awaitMessage(t, v1alpha2.ConditionApproved, reason), "its owners end it with"))
+	}
+	s.awaitTraffic(t, "v1", 1)
+}
+
+// retryCandidate has a check whose Pod waits at a scheduling gate, so that the test decides its result.
+func (s reader) retryCandidate(t *testing.T) {
+	gated := fieldsOf{"spec": fieldsOf{
+		"schedulingGates": []any{fieldsOf{"name": "example.com/test"}},
+		"containers":      []any{fieldsOf{"name": "test", "image": "registry/test:v1" + someDigest}},
+	}}
+	s.installFirstVersion(t, tested(fieldsOf{"template": gated}))
+	node := rest.ImpersonationConfig{UserName: "kubelet", Groups: []string{"system:nodes", "system:masters"}}
+	kubelet := s.impersonating(t, "admin", node)
+	patchPodOfCheck := func(patch string, subresource ...string) {
+		framework.Eventually(t, "the check has a Pod", func() error {
+			release := s.Release(t)
+			check := checkOf(release)
+			candidate := release.Status.Candidate
+			isRunning := candidate != nil && candidate.Halted == nil
+			if !isRunning || check == nil || check.Job == nil || check.Digest != candidate.Digest {
+				return errors.New(framework.Describe(release))
+			}
+			pods := slices.DeleteFunc(s.Pods(t, nil), func(pod corev1.Pod) bool { return !strings.HasPrefix(pod.Name, check.Job.Name) })
+			if len(pods) == 0 {
+				return errors.New("its Job has none")
+			}
+			_, err := kubelet.resource("pods", s.Namespace).Patch(framework.Context(), pods[0].Name, types.MergePatchType, []byte(patch),
+				metav1.PatchOptions{}, subresource...)
+			return err
+		})
+	}
+	const pass = `{"spec":{"schedulingGates":null}}`
+
+	patchPodOfCheck(`{"status":{"phase":"Failed","containerStatuses":[{"name":"test","state":{"terminated":{"exitCode":1}}}]}}`, "status")
+	s.awaitMessage(t, v1alpha2.ConditionStalled, "retry the candidate")
+	s.says(t, "dev", s.documentedCommand(t, v1alpha2.ReasonCheckFailed), true, "e2e: Failed")
+	s.run(t, "dev", findInMessage(t, s.run(t, "dev", "kubectl countersign status shop"), `(?m)(kubectl countersign retry .*?)(?:  |$)`))
+	patchPodOfCheck(pass)
+
+	s.Annotate(t, "dev", v1alpha2.AbortAnnotation, s.awaitVersion(t, "v1"))
+	s.run(t, "dev", commandAfter(t, s.awaitMessage(t, v1alpha2.ConditionStalled, "aborted the release"), "or retry"))
+	patchPodOfCheck(pass)
+	s.promoteVersion(t, "v1")
+}
+
+func (s reader) continueAfterRollback(t *testing.T) {
+	s.installFirstVersion(t)
+	s.promoteVersion(t, "v1")
+	s.applyDeployment(t, "v2")
+	s.promoteVersion(t, "v2")
+	rollBack := func() string {
+		s.RequestRollback(t, "dev")
+		s.awaitTraffic(t, "v1", 1)
+		return s.awaitMessage(t, v1alpha2.ConditionStalled, "add an annotation to the Pod template")
+	}
+
+	s.run(t, "alice", commandAfter(t, rollBack(), "an approver can reinstate the version within 24 hours"))
+	s.awaitTraffic(t, "v2", 1)
+	s.AwaitStable(t)
+
+	rollBack()
+	s.applyDeployment(t, "v2", set("spec.template.metadata.annotations", fieldsOf{"example.com/attempt": "2"}))
+	s.promoteVersion(t, "v2")
+}
+
+func (s reader) reviewBreakGlass(t *testing.T) {
+	s.changePolicy(t, `{"breakGlass": {"groups": ["sre-oncall"]}}`)
+	s.allow(t, s.Namespace, "countersign-release-approver", "group:sre-oncall")
+	s.installFirstVersion(t)
+	framework.Must(t, s.breakGlass(t, "erin", s.awaitVersion(t, "v1")+";INC-1;checkout is down"))
+	s.awaitTraffic(t, "v1", 1)
+	s.AwaitStable(t)
+	s.applyDeployment(t, "v2")
+	digest := s.awaitVersion(t, "v2")
+	s.Approve(t, "alice", digest)
+	s.Approve(t, "bob", digest)
+
+	command := commandAfter(t, s.awaitMessage(t, v1alpha2.ConditionApproved, "a review is missing"), "justified or unjustified")
+	s.run(t, "alice", strings.ReplaceAll(command, "VERDICT", "justified"))
+	s.awaitTraffic(t, "v2", 1)
+}
+
+func (s reader) changeOwnDeployment(t *testing.T) {
+	s.installFirstVersion(t)
+	s.promoteVersion(t, "v1")
+	s.applyDeployment(t, "v2")
+	s.promoteVersion(t, "v2")
+	managed := "deployment/shop-" + s.selector(t)
+
+	revert := "kubectl set image " + managed + " app=countersign.local/demoapp:v1"
+	s.says(t, "dev", revert, false, "roll back or restart it with kubectl countersign")
+	s.run(t, "dev", "kubectl countersign rollback shop")
+	s.awaitTraffic(t, "v1", 1)
+
+	managed = "deployment/shop-" + s.selector(t)
+	denial := s.says(t, "dev", "kubectl scale "+managed+" --replicas=3", false, "scale your own Deployment instead")
+	s.run(t, "dev", "kubectl scale deployment/shop --replicas=2")
+	s.awaitTraffic(t, "v1", 2)
+	s.run(t, "dev", commandAfter(t, denial, "use"))
+	s.awaitTraffic(t, "v1", 3)
+}
+
+func (s reader) correctTypes(t *testing.T) {
+	release := func(status any) *unstructured.Unstructured {
+		request := fieldsOf{"port": "http", "statuses": []any{status}}
+		return s.releaseManifest(t, checks("postPromotion", fieldsOf{"name": "live", "http": request}))
+	}
+	policy := func(validFor string) *unstructured.Unstructured {
+		o := framework.Unstructured(t, framework.NewPolicy(s.Namespace+"-other"))
+		set("spec.validFor", validFor)(o)
+		return o
+	}
+	for flags, ofStatuses := range map[string]string{
+		"--dry-run=server": `spec.checks.postPromotion[0].http.statuses[0] is 200; write it in quotes: "200"`,
+		// For a server-side apply, the API server compares the JSON types with the schema before it calls any webhook.
+		"--dry-run=server --server-side": `.spec.checks.postPromotion[name="live"].http.statuses[=200]: expected string`,
+	} {
+		denial := s.says(t, "admin", applyLine(t, policy("7d"), flags), false, `spec.validFor is "7d"`)
+		s.run(t, "admin", applyLine(t, policy(findInMessage(t, denial, `(\w+) for 7 days`)), flags))
+		s.says(t, "dev", applyLine(t, release(int64(200)), flags), false, ofStatuses)
+		s.run(t, "dev", applyLine(t, release("200"), flags))
+	}
+}
+
+func (s reader) leaveAfterDeletion(t *testing.T) {
+	s.installFirstVersion(t)
+	s.promoteVersion(t, "v1")
+	s.allow(t, s.Namespace, "countersign-release-owner", email("dana"))
+	s.run(t, "dana", "kubectl delete release shop")
+	const change = "kubectl set image deployment/shop app=countersign.local/demoapp:v2"
+	warning := s.awaitOutput(t, "dev", change+" --dry-run=server", true, "Create that Release again")
+	s.run(t, "dev", change)
+
+	s.Apply(t, "dev", s.releaseManifest(t))
+	s.promoteVersion(t, "v2")
+	s.run(t, "dana", commandAfter(t, warning, "a countersign-release-owner then runs"))
+	s.applyDeployment(t, "v3")
+	s.awaitTraffic(t, "v3", 1)
+}
