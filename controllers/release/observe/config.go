@@ -218,7 +218,7 @@ func (o *Observer) readData(
 	ctx context.Context, metadata *metav1.PartialObjectMetadata, ref v1alpha2.ConfigRef, keys []configcopy.Key,
 ) (configData, error) {
 	key := objectKey{metadata.Namespace, string(ref.Kind), ref.Name}
-	known, isKnown := o.Memory.config.get(key, o.audience+versionOf(metadata))
+	known, isKnown := o.Memory.config.get(key, o.trust+versionOf(metadata))
 	if isKnown && known.knowsKeys(keys) {
 		return known, nil
 	}
@@ -234,7 +234,7 @@ func (o *Observer) readData(
 	if isKnown && versionOf(object) == versionOf(metadata) {
 		maps.Copy(contents.keys, known.keys) // another template can use other keys of this object
 	}
-	o.Memory.config.put(key, o.audience+versionOf(object), contents)
+	o.Memory.config.put(key, o.trust+versionOf(object), contents)
 	return contents, nil
 }
 

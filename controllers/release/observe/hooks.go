@@ -70,7 +70,7 @@ type hookJob struct {
 // readHookJob reads a stored Job once.
 func (o *Observer) readHookJob(ctx context.Context, namespace string, stored hook.Stored) (hookJob, error) {
 	memoryKey := objectKey{namespace, string(v1alpha2.JobKind), stored.Job}
-	if known, has := o.Memory.hookJobs.get(memoryKey, o.audience+stored.UID); has {
+	if known, has := o.Memory.hookJobs.get(memoryKey, o.trust+stored.UID); has {
 		return known, nil
 	}
 
@@ -95,9 +95,8 @@ func (o *Observer) readHookJob(ctx context.Context, namespace string, stored hoo
 
 	contents.hash = hook.Hash(contents.job)
 	contents.changes = o.Verifier.ConfigChanges(o.audience, v1alpha2.JobKind, job, contents.hash)
-	isUnsigned := job.Annotations[v1alpha2.ConfigAuthorsAnnotation] == ""
-	if string(job.UID) == stored.UID && (isUnsigned || len(contents.changes) > 0) { // the keys may not be loaded yet
-		o.Memory.hookJobs.put(memoryKey, o.audience+stored.UID, contents)
+	if string(job.UID) == stored.UID {
+		o.Memory.hookJobs.put(memoryKey, o.trust+stored.UID, contents)
 	}
 	return contents, nil
 }
@@ -107,7 +106,7 @@ func (o *Observer) readDataOfHook(
 	ctx context.Context, namespace string, stored hook.Stored, source configcopy.Source,
 ) (configData, error) {
 	memoryKey := objectKey{namespace, string(source.Kind), source.Name}
-	if known, has := o.Memory.configOfHooks.get(memoryKey, o.audience+stored.UID); has && known.knowsKeys(source.Keys) {
+	if known, has := o.Memory.configOfHooks.get(memoryKey, o.trust+stored.UID); has && known.knowsKeys(source.Keys) {
 		return known, nil
 	}
 
@@ -117,7 +116,7 @@ func (o *Observer) readDataOfHook(
 	}
 	contents, err := o.describeData(object, source.Keys)
 	if err == nil {
-		o.Memory.configOfHooks.put(memoryKey, o.audience+stored.UID, contents)
+		o.Memory.configOfHooks.put(memoryKey, o.trust+stored.UID, contents)
 	}
 	return contents, err
 }

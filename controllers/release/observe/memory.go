@@ -28,7 +28,7 @@ import (
 // Memory remembers what the operator has found out about each version of an object. The operator then reads and hashes only
 // the objects that have changed. The zero value is ready to use.
 //
-// A receipt counts only in its scope. So each version of something with signed changes begins with that scope.
+// A receipt counts only for its audience, and while its key is trusted. So each version of something with signed changes begins with both.
 type Memory struct {
 	// specHashes and instanceHashes are those of Releases, and of their Deployments and CronJobs.
 	specHashes, instanceHashes versionCache[string]

@@ -21,6 +21,7 @@ func (o *Observer) readReleaseIndex(ctx context.Context, w *world.World) error {
 		return fmt.Errorf("get ReleaseIndex %s: %w", key, err)
 	}
 	o.audience = receipt.Audience(o.Cluster, string(o.index.UID))
+	o.trust = o.audience + o.Verifier.Fingerprint()
 	w.Namespace = world.NamespaceInspection{Passed: o.index.Inspected, BlockingObject: o.index.Planted, UntrustedNames: o.index.Spent}
 	w.IndexFull = o.index.Full()
 	w.NotInIndex = !o.index.Releases[w.Release.Name]

@@ -79,6 +79,8 @@ type Observer struct {
 	index *v1alpha2.ReleaseIndex
 	// audience names the cluster and that ReleaseIndex. The receipt of a change to an object counts only if it has this audience.
 	audience string
+	// trust identifies the audience and the trusted keys. The signed changes in the Memory are valid only while it stays the same.
+	trust string
 	// endOfAdvisoryWait is zero until the current Read begins an advisory read.
 	endOfAdvisoryWait time.Time
 	// deletionErr is the first failed advisory read for a deleted Release. The deletion has to wait for that read.

@@ -174,7 +174,7 @@ func addChangeCause(w *world.World, object client.Object) {
 
 // describeSource returns the hash and the signed changes of a source, from the Memory if it has this version.
 func (o *Observer) describeSource(ref v1alpha2.ConfigRef, object client.Object) (signedContent, error) {
-	version := o.audience + versionOf(object)
+	version := o.trust + versionOf(object)
 	if contents, known := o.Memory.sources.get(keyOf(object), version); known {
 		return contents, nil
 	}
@@ -183,10 +183,7 @@ func (o *Observer) describeSource(ref v1alpha2.ConfigRef, object client.Object) 
 		return signedContent{}, err
 	}
 	contents := signedContent{hash: hash, changes: o.Verifier.ConfigChanges(o.audience, ref.Kind, object, hash)}
-	// Without changes, the author is unknown. The keys may not be loaded yet, so the next Read tries again.
-	if len(contents.changes) > 0 {
-		o.Memory.sources.put(keyOf(object), version, contents)
-	}
+	o.Memory.sources.put(keyOf(object), version, contents)
 	return contents, nil
 }
 

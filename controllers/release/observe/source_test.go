@@ -134,13 +134,21 @@ func TestAuthorsOfADeploymentEndWithTheReleaseIndex(t *testing.T) {
 	deployment.Annotations = map[string]string{v1alpha2.ConfigAuthorsAnnotation: annotation}
 
 	memory := &observe.Memory{}
+	verifier := receipt.NewVerifier()
 	changesWithIndex := func(uid types.UID) []configcopy.Change {
 		index := &v1alpha2.ReleaseIndex{ObjectMeta: meta(v1alpha2.IndexName)}
 		index.UID = uid
 		reader := newReader(t, deployment.DeepCopy(), index)
 		o := observer(reader, reader, memory, key)
-		o.Verifier = receipt.NewVerifier(signer.Public())
+		o.Verifier = verifier
 		return look(t, o, referencing()).Changes[v1alpha2.ConfigRef{Kind: "Deployment", Name: deployment.Name}]
+	}
+	trusted := receipt.Keys{Trusted: []ed25519.PublicKey{signer.Public()}}
+	for _, keys := range []receipt.Keys{{}, trusted, {Retired: trusted.Trusted}, trusted} {
+		verifier.Use(keys)
+		if changes := changesWithIndex("first"); len(changes) != len(keys.Trusted) {
+			t.Errorf("with %d trusted keys, the changes are %+v", len(keys.Trusted), changes)
+		}
 	}
 	if changes := changesWithIndex("first"); len(changes) != 1 || !slices.Equal(changes[0].Authors, []string{"alice"}) {
 		t.Fatalf("the changes are %+v, want the one by alice", changes)

@@ -13,6 +13,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"sync/atomic"
 
 	"github.com/secure-systems-lab/go-securesystemslib/dsse"
@@ -68,6 +69,9 @@ func (v *Verifier) HasRetiredKey(kind Kind, receipt string) bool {
 	_, err := openEnvelope(v.loadKeys().Retired, kind.PayloadType, annotation.Envelope)
 	return err == nil
 }
+
+// Fingerprint returns an opaque value that changes whenever the trusted keys do.
+func (v *Verifier) Fingerprint() string { return string(slices.Concat(v.loadKeys().Trusted...)) }
 
 func (v *Verifier) loadKeys() Keys {
 	if v == nil {
