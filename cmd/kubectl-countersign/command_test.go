@@ -23,6 +23,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 
 	"github.com/countersign/countersign/api/v1alpha2"
+	"github.com/countersign/countersign/internal/approval/receipt"
 	"github.com/countersign/countersign/internal/client/view"
 	"github.com/countersign/countersign/internal/revision"
 )
@@ -209,6 +210,11 @@ func TestBreakGlass(t *testing.T) {
 	s.wants(t, nil, "break-glass review shop --id b2 --verdict justified", true, `by erin@example.com ("INC-1": "down")`)
 	if got := s.release(t).Annotations[v1alpha2.ReviewPrefix+"bob"]; got != "b2;justified" {
 		t.Errorf("the review is %q", got)
+	}
+	rel = s.release(t)
+	rel.Annotations[receipt.BreakGlassReview.ReceiptPrefix+"bob"] = receipt.Format("bob@example.com", "b2", "signature") // as the webhook does
+	if err := s.client.Update(context.Background(), rel); err != nil {
+		t.Fatal(err)
 	}
 	s.wants(t, nil, "break-glass review shop --id b2 --verdict unjustified -m avoidable", true, "as unjustified")
 	if got := s.release(t).Annotations[v1alpha2.ReviewPrefix+"bob"]; got != "b2;unjustified;avoidable" {
