@@ -29,6 +29,17 @@ type openAPI struct {
 	Required                    []string
 	Properties                  map[string]*openAPI
 	Items, AdditionalProperties *openAPI
+	Validations                 []validation `json:"x-kubernetes-validations"`
+}
+
+type validation struct{ Rule string }
+
+// acceptedType returns the type of the values that the API server stores. A rule can narrow an int-or-string.
+func (s *openAPI) acceptedType() string {
+	if slices.Contains(s.Validations, validation{Rule: "type(self) == string"}) {
+		return "string"
+	}
+	return s.Type
 }
 
 func (s *openAPI) isInternal() bool { return strings.HasSuffix(s.Description, internalMark) }
@@ -39,7 +50,7 @@ func (s *openAPI) facts(path string, optional bool) (lines []string) {
 	if s == nil || s.isInternal() {
 		return nil
 	}
-	lines = append(lines, strings.TrimSuffix(fmt.Sprintf("%s is %s, default %v", path, s.Type, s.Default), ", default <nil>"))
+	lines = append(lines, strings.TrimSuffix(fmt.Sprintf("%s is %s, default %v", path, s.acceptedType(), s.Default), ", default <nil>"))
 	if !optional {
 		lines = append(lines, path+" is required")
 	}

@@ -377,11 +377,8 @@ func (s reader) correctTypes(t *testing.T) {
 		set("spec.validFor", validFor)(o)
 		return o
 	}
-	for flags, ofStatuses := range map[string]string{
-		"--dry-run=server": `spec.checks.postPromotion[0].http.statuses[0] is 200; write it in quotes: "200"`,
-		// For a server-side apply, the API server compares the JSON types with the schema before it calls any webhook.
-		"--dry-run=server --server-side": `.spec.checks.postPromotion[name="live"].http.statuses[=200]: expected string`,
-	} {
+	const ofStatuses = `spec.checks.postPromotion[0].http.statuses[0] is 200; write it in quotes: "200"`
+	for _, flags := range []string{"--dry-run=server", "--dry-run=server --server-side"} {
 		denial := s.says(t, "admin", applyLine(t, policy("7d"), flags), false, `spec.validFor is "7d"`)
 		s.run(t, "admin", applyLine(t, policy(findInMessage(t, denial, `(\w+) for 7 days`)), flags))
 		s.says(t, "dev", applyLine(t, release(int64(200)), flags), false, ofStatuses)

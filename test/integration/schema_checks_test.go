@@ -135,6 +135,7 @@ func checkCases() (cases []schemaCase) {
 	http("an unknown status", "statuses", []any{"600"}, "http.statuses[0]")
 	http("a status that is a class", "statuses", []any{"2xx"}, "http.statuses[0]")
 	http("a status twice", "statuses", []any{"200", "200"}, "Duplicate value")
+	http("a status without quotes", "statuses", []any{int64(200)}, `write the status in quotes, such as "200"`)
 	http("too long a text", "bodyContains", strings.Repeat("x", 1025), "http.bodyContains")
 	http("an invalid server name", "tls", fieldsOf{"ca": authority(nil), "serverName": "a b"}, "http.tls.serverName")
 	http("a CA of another kind", "tls", fieldsOf{"ca": authority(fieldsOf{"kind": "Pod"}), "serverName": "a"}, "http.tls.ca.kind: Unsupported value")
