@@ -179,10 +179,15 @@ type HTTPCheck struct {
 }
 
 // StatusRange is an HTTP status code, such as 200, or an inclusive range of them, such
-// as 200-299.
+// as 200-299. It must be a string.
+// ---
+// The schema admits a number only so that a server-side apply reaches the validation, whose error says what to write.
+// +kubebuilder:validation:Type=""
+// +kubebuilder:validation:XIntOrString
+// +kubebuilder:validation:XValidation:rule="type(self) == string",message="write the status in quotes, such as \"200\""
 // +kubebuilder:validation:MaxLength=7
 // +kubebuilder:validation:Pattern=`^[1-5][0-9][0-9](-[1-5][0-9][0-9])?$`
-// +kubebuilder:validation:XValidation:rule="self.size() < 7 || self.substring(0, 3) <= self.substring(4)",message="a range must begin with the smaller status, for example 200-299"
+// +kubebuilder:validation:XValidation:rule="type(self) != string || self.size() < 7 || self.substring(0, 3) <= self.substring(4)",message="a range must begin with the smaller status, for example 200-299"
 type StatusRange string
 
 // HTTPHeader is one header of a request.

@@ -304,15 +304,17 @@ spec:
                               items:
                                 description: |-
                                   StatusRange is an HTTP status code, such as 200, or an inclusive range of them, such
-                                  as 200-299.
+                                  as 200-299. It must be a string.
                                 maxLength: 7
                                 pattern: ^[1-5][0-9][0-9](-[1-5][0-9][0-9])?$
-                                type: string
+                                x-kubernetes-int-or-string: true
                                 x-kubernetes-validations:
+                                - message: write the status in quotes, such as "200"
+                                  rule: type(self) == string
                                 - message: a range must begin with the smaller status,
                                     for example 200-299
-                                  rule: self.size() < 7 || self.substring(0, 3) <=
-                                    self.substring(4)
+                                  rule: type(self) != string || self.size() < 7 ||
+                                    self.substring(0, 3) <= self.substring(4)
                               maxItems: 16
                               type: array
                               x-kubernetes-list-type: set
@@ -902,15 +904,17 @@ spec:
                               items:
                                 description: |-
                                   StatusRange is an HTTP status code, such as 200, or an inclusive range of them, such
-                                  as 200-299.
+                                  as 200-299. It must be a string.
                                 maxLength: 7
                                 pattern: ^[1-5][0-9][0-9](-[1-5][0-9][0-9])?$
-                                type: string
+                                x-kubernetes-int-or-string: true
                                 x-kubernetes-validations:
+                                - message: write the status in quotes, such as "200"
+                                  rule: type(self) == string
                                 - message: a range must begin with the smaller status,
                                     for example 200-299
-                                  rule: self.size() < 7 || self.substring(0, 3) <=
-                                    self.substring(4)
+                                  rule: type(self) != string || self.size() < 7 ||
+                                    self.substring(0, 3) <= self.substring(4)
                               maxItems: 16
                               type: array
                               x-kubernetes-list-type: set

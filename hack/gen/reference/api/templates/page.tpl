@@ -24,7 +24,7 @@ All fields [stay stable](stability.md#internal-fields-of-the-status), except `st
 ## {{ $type.Name }}
 
 {{ $type.Doc | trim }}
-{{- if $type.Validation }} Bounds: {{ join "; " $type.Validation }}.{{ end -}}
+{{- if $type.Validation }} Bounds: {{ join "; " (without $type.Validation "Type: " "XIntOrString: {}") }}.{{ end -}}
 {{- $own := list -}}
 {{- $shared := list -}}
 {{- range $type.Members -}}
@@ -46,7 +46,7 @@ It shares {{ len $shared }} fields with [{{ $in }}](#{{ lower $in }}), from `{{ 
 |---|---|---|
 {{- range $own }}
 | `{{ .Name }}` | {{ markdownRenderType .Type }}
-  {{- range .Validation }}{{ if eq . "Required: {}" }}, required{{ else if ne . "Optional: {}" }}, {{ . | replace ": " "=" | replace "|" "\\|" }}{{ end }}{{ end -}}
+  {{- range .Validation }}{{ if eq . "Required: {}" }}, required{{ else if not (has . (list "Optional: {}" "Type: " "XIntOrString: {}")) }}, {{ . | replace ": " "=" | replace "|" "\\|" }}{{ end }}{{ end -}}
   {{- with .Default }}, default={{ . }}{{ end }} | {{ .Doc | trim | replace "\n" " " | replace "|" "\\|" }} |
 {{- end -}}
 {{- end -}}
