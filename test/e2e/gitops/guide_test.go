@@ -64,8 +64,11 @@ func newGuide(t *testing.T, tool tool) *guide {
 	for _, binary := range []string{framework.HelmBinary(t), framework.PluginBinary(t), p.Local.Kubectl()} {
 		framework.Must(t, os.Symlink(binary, filepath.Join(p.dir, filepath.Base(binary))))
 	}
+	// The guide has to bind the approvers' role and add the health checks itself.
+	p.Kubectl(t, framework.Admin, "delete", "clusterrolebinding", "approvers")
 	if tool.kind == application {
 		p.startArgoCD(t)
+		p.Kubectl(t, framework.Admin, "patch", "configmap", "argocd-cm", "-n", argoCD.namespace, "--type=merge", "-p", `{"data": null}`)
 	} else {
 		p.startFlux(t)
 		p.startHelmController(t)
