@@ -52,6 +52,7 @@ func TestCheckTemplateSchema(t *testing.T) {
 		{"a body with GET", only("http", fieldsOf{"body": "x"}), "this method cannot have a body"},
 		{"HEAD with a body", only("http", fieldsOf{"method": "HEAD", "bodyContains": "x"}), "the response to HEAD has no body"},
 		{"a reversed range", only("http", fieldsOf{"statuses": []any{"299-200"}}), "a range must begin with the smaller status"},
+		{"a status without quotes", only("http", fieldsOf{"statuses": []any{int64(200)}}), `write the status in quotes, such as "200"`},
 		{"HTTP with a header of the connection", only("http", header("TE")), ownHeader},
 		{"HTTPS without a way to verify", only("http", fieldsOf{"tls": fieldsOf{}}), verified},
 		{"HTTPS with a CA without a name", only("http", fieldsOf{"tls": fieldsOf{"ca": authority(nil)}}), named},

@@ -91,6 +91,7 @@ func invalidChecks() []badCheck {
 		{"HEAD with a body to contain", checkOfKind("http", fieldsOf{"method": "HEAD", "bodyContains": "x"}), "the response to HEAD has no body: set method to GET, or remove bodyContains and bodyMatches"},
 		{"HEAD with a body to match", checkOfKind("http", fieldsOf{"method": "HEAD", "bodyMatches": "x"}), "the response to HEAD has no body: set method to GET, or remove bodyContains and bodyMatches"},
 		{"a reversed range", checkOfKind("http", fieldsOf{"statuses": []any{"299-200"}}), "a range must begin with the smaller status, for example 200-299"},
+		{"a status without quotes", checkOfKind("http", fieldsOf{"statuses": []any{int64(200)}}), `write the status in quotes, such as "200"`},
 		{"a header of the connection", checkOfKind("http", fieldsOf{"httpHeaders": []any{fieldsOf{"name": "Transfer-Encoding", "value": "chunked"}}}), ownHeader},
 	}
 	bad = append(append(bad, tlsRules("http", nil)...), tlsRules("grpc", nil)...)
@@ -135,7 +136,6 @@ func checkCases() (cases []schemaCase) {
 	http("an unknown status", "statuses", []any{"600"}, "http.statuses[0]")
 	http("a status that is a class", "statuses", []any{"2xx"}, "http.statuses[0]")
 	http("a status twice", "statuses", []any{"200", "200"}, "Duplicate value")
-	http("a status without quotes", "statuses", []any{int64(200)}, `write the status in quotes, such as "200"`)
 	http("too long a text", "bodyContains", strings.Repeat("x", 1025), "http.bodyContains")
 	http("an invalid server name", "tls", fieldsOf{"ca": authority(nil), "serverName": "a b"}, "http.tls.serverName")
 	http("a CA of another kind", "tls", fieldsOf{"ca": authority(fieldsOf{"kind": "Pod"}), "serverName": "a"}, "http.tls.ca.kind: Unsupported value")
