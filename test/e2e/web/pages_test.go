@@ -159,8 +159,9 @@ func TestHostileText(t *testing.T) {
 	const markup = `<img/src=x/onerror=alert(1)></textarea><script>alert(1)</script>`
 	b := newBrowser(t)
 	s := newShop(t, "hostile")
-	digest := s.Deploy(t, "v2"+markup+"\u202e",
-		framework.WithEnv("A", "ad\u200bmin\u2066\u3164"), withPreviewURL("javascript://a/%0aalert(1)"))
+	digest := s.Deploy(t, "v2",
+		withEnv(corev1.EnvVar{Name: "A", Value: "ad\u200bmin\u2066\u3164"}, corev1.EnvVar{Name: "B", Value: markup + "\u202e"}),
+		withPreviewURL("javascript://a/%0aalert(1)"))
 	s.ApproveWithComment(t, framework.QA, digest, markup)
 	s.Await(t, "the approval counts", hasOneApproval)
 	editIDTokens(t, webUI(t).URL, func(c *identity.Claims) {
