@@ -232,7 +232,7 @@ func (term *Terminal) runStep(s step, printed string) (out string) {
 		return s.judge(out, code, printed)
 	}
 	if s.shown != nil && readOnly.MatchString(s.command) {
-		framework.EventuallyWithin(t, outputTimeout, location+" prints the pageed output", attempt)
+		framework.EventuallyWithin(t, outputTimeout, location+" prints the documented output", attempt)
 	} else if err := attempt(); err != nil {
 		t.Fatalf("%s: %v", location, err)
 	}
