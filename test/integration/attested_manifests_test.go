@@ -135,7 +135,7 @@ func TestAttestedManifests(t *testing.T) {
 		r.commit("carol")
 		r.attest(t, v2, "staging", r.changes)
 		r.applyAll(t, "bot", v2)
-		r.awaitVerdict(t, v1alpha2.ReasonAuthorsUnknown, "requires an attestation, and there is none")
+		r.awaitVerdict(t, v1alpha2.ReasonAttestationMissing, "requires an attestation, and there is none")
 	})
 	step("the usual number of people approve the tool's change, and the author of the commit cannot", func(t *testing.T) {
 		r.attest(t, v2, r.Namespace, r.changes)
@@ -159,7 +159,7 @@ func TestAttestedManifests(t *testing.T) {
 		r.commit("dev")
 		r.attest(t, v3, r.Namespace, r.changes)
 		r.applyAll(t, "bot", strings.Replace(v3, "failureThreshold: 30", "failureThreshold: 31", 1))
-		r.awaitVerdict(t, v1alpha2.ReasonAuthorsUnknown, "in Deployment shop, spec.template.spec.containers[app].startupProbe.failureThreshold is 31, but 30")
+		r.awaitVerdict(t, v1alpha2.ReasonAttestationMissing, "in Deployment shop, spec.template.spec.containers[app].startupProbe.failureThreshold is 31, but 30")
 	})
 	step("a person who applies the attested manifests by hand is an author", func(t *testing.T) {
 		r.allow(t, r.Namespace, "countersign-release-author", email("alice"))
