@@ -282,10 +282,8 @@ const (
 	// out.
 	//
 	// On: Approved=False, Ready=False, Released=False, Stalled=True.
-	// Next: with your own credentials, apply the active revision, then apply the change again. If
-	//   no revision was promoted yet, a countersign-release-owner deletes the Release and the objects that this author wrote.
-	//   Then create them again. If the message names an object that is older than the policy, ask the owner of the policy to set
-	//   RequireExtraApproval for one promotion.
+	// Next: follow the message. Behind Argo CD or Flux, attest the manifests. Otherwise, apply the active
+	//   revision with your own credentials, then apply the change again.
 	// Run: kubectl apply -f ACTIVE.yaml
 	ReasonAuthorsUnknown = "AuthorsUnknown"
 	// ReasonRequirementNotMet: the revision does not meet a requirement of a policy, such as image digests, a

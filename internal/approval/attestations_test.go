@@ -85,6 +85,37 @@ func TestAttestationsDecideWhoCounts(t *testing.T) {
 	}
 }
 
+func TestAPolicyThatDeniesUnknownAuthorsWithAttestations(t *testing.T) {
+	policies := attesting(func(p *approval.Policy) { p.DenyUnknownAuthor = true })
+	first := writtenBy(v1alpha2.Provenance{Commit: "9f2c", Uncut: true}, "unknown")
+	later := first
+	later.Provenance = append([]v1alpha2.Provenance{{Commit: "41d0"}}, first.Provenance...)
+	synced := writtenBy(v1alpha2.Provenance{Subject: v1alpha2.ManifestsSubject, Problem: "there is none"})
+	synced.Authors = []string{"system:serviceaccount:argocd:app"}
+	one := []approval.Vote{yes("bob", "qa")}
+	two := []approval.Vote{yes("alice", "qa"), yes("bob", "qa")}
+
+	for name, c := range map[string]struct {
+		subject approval.Subject
+		votes   []approval.Vote
+		outcome approval.Outcome
+		reason  string
+	}{
+		"an unknown author in the history costs an approval": {first, one, approval.Pending, v1alpha2.ReasonAwaitingApproval},
+		"but does not block the first release":               {first, two, approval.Approved, v1alpha2.ReasonQuorumMet},
+		"a new image does not excuse a later release":        {later, two, approval.Blocked, v1alpha2.ReasonAuthorsUnknown},
+		"a sync waits for its attestation":                   {synced, two, approval.Pending, v1alpha2.ReasonAttestationMissing},
+	} {
+		v := approval.Evaluate(policies, c.subject, c.votes, noon())
+		if v.Outcome != c.outcome || v.Reason != c.reason || v.QuorumMet != (c.outcome == approval.Approved) {
+			t.Errorf("%s: %+v", name, v)
+		}
+	}
+	if approval.DescribeDeniableAuthor(first) == "" {
+		t.Error("one person can use break-glass, although they could be the unknown author")
+	}
+}
+
 func TestTheMessageSaysWhichAttestationIsMissing(t *testing.T) {
 	subject := writtenBy(v1alpha2.Provenance{Subject: "shop/api", Problem: "no key has signed it"})
 	if got := approval.Evaluate(attesting(), subject, nil, noon()).Message; !strings.Contains(got, "no key has signed it") {

@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/countersign/countersign/api/v1alpha2"
+	"github.com/countersign/countersign/internal/approval/attestation"
 	"github.com/countersign/countersign/internal/approval/identity"
 )
 
@@ -33,15 +34,26 @@ func ManifestsAttested(all []v1alpha2.Provenance) bool {
 	return slices.ContainsFunc(all, func(p v1alpha2.Provenance) bool { return p.Subject == v1alpha2.ManifestsSubject && p.Commit != "" })
 }
 
-// explainDenial returns the message for a policy that denies an unknown author. An attestation of the manifests
-// could name that author, so the message also says why there is no such attestation.
-func (s Subject) explainDenial(denial Explanation) string {
+// describeUnattestedManifests says why the manifests lack an attestation that a policy requires. It is empty if they do not.
+func (s Subject) describeUnattestedManifests() string {
 	for _, p := range s.Provenance {
 		if p.Subject == v1alpha2.ManifestsSubject && p.Commit == "" {
-			return ShortSubject(p.Subject) + ": " + p.Problem + ". Until then, " + denial.Reason
+			return ShortSubject(p.Subject) + ": " + p.Problem
 		}
 	}
-	return denial.String()
+	return ""
+}
+
+// withoutUnknownHistory omits the unknown authors of commits if no attestation lists a commit of the active revision, as at the
+// first release. Such attestations list old commits that no user can correct, and already cost one more approval.
+func (s Subject) withoutUnknownHistory() Subject {
+	isUncut := func(p v1alpha2.Provenance) bool { return p.Uncut }
+	isCut := func(p v1alpha2.Provenance) bool { return p.Commit != "" && !p.Uncut }
+	if slices.ContainsFunc(s.Provenance, isUncut) && !slices.ContainsFunc(s.Provenance, isCut) {
+		isUnknown := func(c v1alpha2.Contributor) bool { return c.Account == attestation.UnknownAuthor }
+		s.Contributors = slices.DeleteFunc(slices.Clone(s.Contributors), isUnknown)
+	}
+	return s
 }
 
 // adviseOnUnknownAuthor says how to get a candidate that a policy does not deny. An apply of the same values changes no object,
@@ -55,8 +67,7 @@ func (s Subject) adviseOnUnknownAuthor() string {
 	if len(s.UnknownAuthors) > 0 {
 		first = s.UnknownAuthors[0]
 	}
-	isOfManifests := func(p v1alpha2.Provenance) bool { return p.Subject == v1alpha2.ManifestsSubject }
-	isUncut := func(p v1alpha2.Provenance) bool { return isOfManifests(p) && p.Uncut }
+	isUncut := func(p v1alpha2.Provenance) bool { return p.Subject == v1alpha2.ManifestsSubject && p.Uncut }
 	isWorkload := first.Kind == v1alpha2.Deployment || first.Kind == v1alpha2.CronJobKind
 	isAutomation := func(author string) bool { return !s.People.IsPerson(author) }
 	isAttested := ManifestsAttested(s.Provenance)
@@ -68,7 +79,7 @@ func (s Subject) adviseOnUnknownAuthor() string {
 	switch {
 	case s.describeUnknownAuthor() == "": // It is the author of a commit or of an image.
 		return relaxPolicy
-	case !isAttested && slices.ContainsFunc(s.Provenance, isOfManifests):
+	case s.describeUnattestedManifests() != "":
 		return "wait for the attestation of the manifests, which names their authors"
 	case first.Cause == v1alpha2.CauseAutomation && slices.ContainsFunc(s.Provenance, isUncut):
 		return "the attestation lacks the commit of the active revision, so revert with a new commit in Git"

@@ -232,8 +232,15 @@ func (b *ballot) unjudgedVerdict(outcome Outcome, reason, message string) Verdic
 
 // deniedVerdict returns the verdict if a policy denies an unknown author. No approval counts then. But break-glass is still
 // possible, so a veto and a change freeze have their effect.
+//
+// A GitOps controller often applies the manifests before their attestation. That attestation names the authors, so the candidate
+// only waits for it, and is not blocked.
 func (b *ballot) deniedVerdict(policies []Policy) Verdict {
-	denial := b.subject.explainDenial(b.unknownAuthorDenial)
+	denial := b.unknownAuthorDenial.String()
+	unattested := b.subject.describeUnattestedManifests()
+	if unattested != "" {
+		denial = unattested + ". Without it, no approval counts: " + b.unknownAuthorDenial.Reason
+	}
 	vetoes := b.vetoingUsers()
 	if len(vetoes) > 0 {
 		for _, vote := range b.approvals {
@@ -247,6 +254,11 @@ func (b *ballot) deniedVerdict(policies []Policy) Verdict {
 	if freeze := ChangeFreeze(policies); freeze.Reason != "" {
 		verdict.Message += "; also, " + freeze.String()
 		verdict.Delays = []Delay{{v1alpha2.ReasonChangeFreeze, freeze.String()}}
+	}
+	if unattested != "" {
+		verdict.Outcome = Pending
+		verdict.Reason = v1alpha2.ReasonAttestationMissing
+		verdict.Delays = append(verdict.Delays, Delay{v1alpha2.ReasonAttestationMissing, denial})
 	}
 	return verdict
 }

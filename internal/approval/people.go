@@ -160,10 +160,11 @@ func newElectorate(policies []Policy, subject Subject) electorate {
 		unknownAuthor: DescribeUnknownAuthor(subject),
 	}
 
-	deniable := DescribeDeniableAuthor(subject)
+	current := subject.withoutUnknownHistory()
+	deniable := DescribeDeniableAuthor(current)
 	for _, p := range all {
 		e.allowsPromotions = e.allowsPromotions || p.allowsPromotions()
-		if p.DenyUnknownAuthor && deniable != "" && !subject.isExcusedBy(p) {
+		if p.DenyUnknownAuthor && deniable != "" && !current.isExcusedBy(p) {
 			e.unknownAuthorDenial = Explanation{
 				Reason: fmt.Sprintf("%s, and policy %s denies unknown authors", deniable, p.Name),
 				Advice: subject.adviseOnUnknownAuthor(),
