@@ -11,6 +11,7 @@ import (
 	"maps"
 	"regexp"
 	"slices"
+	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 
@@ -74,7 +75,7 @@ func (l Live) Difference(attested json.RawMessage) string {
 			return name + " has other data than in the attested manifests"
 		}
 		if wanted := want.Objects[name].Workload; have.Workload != wanted {
-			return fmt.Sprintf("%s selects workload %q, but %.64q in the attested manifests", name, have.Workload, wanted)
+			return describeOtherSelector(name, have.Workload, wanted)
 		}
 		if d := describeFirstDifference(have.Spec, want.Objects[name].Spec); d != "" {
 			return "in " + name + ", " + d
@@ -182,4 +183,14 @@ func removeVersions(template *corev1.PodTemplateSpec) (images []string) {
 		}
 	}
 	return images
+}
+
+// describeOtherSelector has a command, because a sync does not undo an edit of the selector. The operator keeps such an edit in an
+// annotation, so a GitOps controller sees no drift. key is the result of objectKey.
+func describeOtherSelector(key, workload, attested string) string {
+	const patch = `[{"op":"replace","path":"/spec/selector","value":SELECTOR}]`
+	_, service, _ := strings.Cut(key, " ")
+	return fmt.Sprintf("%s selects workload %q, but %.64q in the attested manifests. "+
+		"If it was edited outside Git, restore its whole selector: kubectl patch service %.63s --type=json -p '%s'",
+		key, workload, attested, service, patch)
 }

@@ -10,6 +10,7 @@ import (
 	"net/url"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -52,6 +53,7 @@ func TestRegulatedGuide(t *testing.T) {
 			g.releaseChangeByAlice(t)
 			g.revert(t)
 			g.followAdviceForSecret(t)
+			g.followAdviceForEditedSelector(t)
 			g.useSimplerSetup(t)
 		})
 	}
@@ -77,7 +79,7 @@ func newGuide(t *testing.T, tool tool) *guide {
 
 	home := t.TempDir()
 	g := &guide{App: p.App(t, "prod-shop", "shop"), platform: p, tool: tool}
-	g.host = gitea.Start(t, home, "dana", "alice", "quinn", "bob", "signer")
+	g.host = gitea.Start(t, home, "dana", "alice", "quinn", "bob", "erin", "signer")
 	g.host.Call(gitea.Admin, "POST", "orgs/acme/repos", map[string]any{"name": "attestations", "default_branch": "main"}, nil)
 	g.code = g.host.Repository("code", map[string]string{"main.go": "package main\n"})
 	g.config = g.host.Repository("config", map[string]string{"README": "The shop\n"})
@@ -100,6 +102,7 @@ func newGuide(t *testing.T, tool tool) *guide {
 			"github:alice#101", g.host.Account("alice"),
 			"github:quinn#102", g.host.Account("quinn"),
 			"github:bob#103", g.host.Account("bob"),
+			"github:erin#104", g.host.Account("erin"),
 			"kubectl countersign approve", "confirmed countersign approve --context $approver",
 		},
 	})
@@ -164,9 +167,10 @@ func (g *guide) releaseFirstVersion(t *testing.T) {
 func (g *guide) releaseChangeByAlice(t *testing.T) {
 	g.code.Open("alice", "Add invoices", map[string]string{"invoices.go": "package main\n"}).Merge("dana", "squash")
 	g.config.Open("dana", "Use v2", g.valuesWithTag(t, "v1", "v2")).Merge("dana", "squash")
-	g.attestManifests()
 	g.awaitCandidate(t, v1alpha2.ReasonAttestationMissing)
+	g.expectHealth(t, g.tool.waiting) // a sync before its attestations is no failure
 
+	g.attestManifests()
 	g.selectImage(t, "v2")
 	g.terminal.RunAgain("Image")
 	g.awaitReason(t, v1alpha2.ReasonAwaitingApproval)
@@ -217,6 +221,27 @@ func (g *guide) followAdviceForSecret(t *testing.T) {
 	g.expectReleased(t, "v3")
 }
 
+// followAdviceForEditedSelector has a drift that no sync repairs, because the operator keeps it out of the Service's spec.
+func (g *guide) followAdviceForEditedSelector(t *testing.T) {
+	g.terminal.Run(`kubectl --context dana patch service shop -n prod-shop -p '{"spec": {"selector": {"stray": "key"}}}'`)
+	g.config.Open("dana", "Add a label", map[string]string{"shop/production.yaml": g.values(t) + "podLabels: {tier: web}\n"}).
+		Merge("dana", "squash")
+	g.attestManifests()
+	g.awaitCandidate(t, v1alpha2.ReasonAttestationMissing)
+	var command string
+	g.await(t, "the status says what to do", func() error {
+		message := approvedMessage(g.Release(t))
+		command = regexp.MustCompile(`kubectl patch service .*\]'`).FindString(message)
+		if command == "" {
+			return errors.New(message)
+		}
+		return nil
+	})
+	const selector = `{"app.kubernetes.io/name": "shop", "app.kubernetes.io/instance": "shop"}`
+	g.terminal.Run(strings.Replace(command, "SELECTOR", selector, 1) + " -n prod-shop --context dana")
+	g.awaitReason(t, v1alpha2.ReasonAwaitingApproval)
+}
+
 // useSimplerSetup shows what that setup does not guarantee: the approval of an author counts.
 func (g *guide) useSimplerSetup(t *testing.T) {
 	g.terminal.RunSection("Simpler setup")
@@ -229,10 +254,14 @@ func (g *guide) useSimplerSetup(t *testing.T) {
 	g.AwaitServing(t, "shop", "v4")
 }
 
-func (g *guide) valuesWithTag(t *testing.T, before, after string) map[string]string {
+func (g *guide) values(t *testing.T) string {
 	values, err := os.ReadFile(filepath.Join(g.config.Dir, "shop/production.yaml"))
 	framework.Must(t, err)
-	return map[string]string{"shop/production.yaml": strings.Replace(string(values), "tag: "+before, "tag: "+after, 1)}
+	return string(values)
+}
+
+func (g *guide) valuesWithTag(t *testing.T, before, after string) map[string]string {
+	return map[string]string{"shop/production.yaml": strings.Replace(g.values(t), "tag: "+before, "tag: "+after, 1)}
 }
 
 func (g *guide) attestManifests() {
