@@ -89,7 +89,8 @@ func (s Subject) adviseOnUnknownAuthor() string {
 	case first.Cause == v1alpha2.CauseNotCopied:
 		return "remove it from spec.config.live, or " + relaxPolicy
 	case first.Cause == v1alpha2.CauseChanged && first.Kind == v1alpha2.Secret && isAttested:
-		return "no attestation covers a Secret, so remove the Secret from Git and from the cluster, and create it with personal credentials. " +
+		return "no attestation covers a Secret, so remove the Secret from Git and from the cluster, " +
+			"and create it with personal credentials. " +
 			"Or ask the platform team to list a controller that writes it in spec.trustedAutomation"
 	case s.IsFirst:
 		advice += "a person with the role countersign-release-owner has to " +
@@ -100,8 +101,8 @@ func (s Subject) adviseOnUnknownAuthor() string {
 		}
 		return advice
 	case first.Cause == v1alpha2.CauseChanged:
-		return advice + "a person has to apply the active revision and then other values, because the same ones keep their unknown author. " +
-			"Or " + relaxPolicy
+		return advice + "a person has to apply the active revision and then other values, " +
+			"because the same ones keep their unknown author. Or " + relaxPolicy
 	}
 	return advice + "a person has to apply the active revision, wait until the Release has no candidate, and apply the change again. " +
 		"Or " + relaxPolicy
