@@ -53,7 +53,9 @@ func TestRegulatedGuide(t *testing.T) {
 			g.releaseChangeByAlice(t)
 			g.revert(t)
 			g.followAdviceForSecret(t)
-			g.followAdviceForEditedSelector(t)
+			if tool.kind == application { // Helm applies the Service with each upgrade, which repairs it
+				g.followAdviceForEditedSelector(t)
+			}
 			g.useSimplerSetup(t)
 		})
 	}
@@ -221,7 +223,7 @@ func (g *guide) followAdviceForSecret(t *testing.T) {
 	g.expectReleased(t, "v3")
 }
 
-// followAdviceForEditedSelector has a drift that no sync repairs, because the operator keeps it out of the Service's spec.
+// followAdviceForEditedSelector has a drift that Argo CD does not repair, because the operator keeps it out of the Service's spec.
 func (g *guide) followAdviceForEditedSelector(t *testing.T) {
 	g.terminal.Run(`kubectl --context dana patch service shop -n prod-shop -p '{"spec": {"selector": {"stray": "key"}}}'`)
 	g.config.Open("dana", "Add a label", map[string]string{"shop/production.yaml": g.values(t) + "podLabels: {tier: web}\n"}).
