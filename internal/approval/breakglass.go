@@ -194,6 +194,17 @@ func (p Policy) whyNoBreakGlass(groups []string) Explanation {
 	return Explanation{}
 }
 
+// BreakGlassGroups returns the groups that any of the policies names in breakGlass, sorted.
+func BreakGlassGroups(policies []Policy) []string {
+	var groups []string
+	for _, policy := range policies {
+		if policy.BreakGlass != nil {
+			groups = append(groups, policy.BreakGlass.Groups...)
+		}
+	}
+	return sortedSet(groups)
+}
+
 // aliasSuffix names the author's account if the user voted with another account of the same person.
 func aliasSuffix(user, account string) string {
 	if user == account {

@@ -6,6 +6,7 @@ package integration
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -219,7 +220,10 @@ func TestBreakGlassByTwoPeople(t *testing.T) {
 	framework.ExpectDenied(t, "a known author", s.breakGlass(t, "dev", digest+";INC-1;x"), "You changed this release")
 	request("erin", "a second person has to request it too")
 	s.Await(t, "it waits for the second person", func(r *v1alpha2.Release) bool {
-		return strings.Contains(r.Status.WaitingFor, "a second person to request break-glass")
+		return strings.Contains(r.Status.WaitingFor, "a second person to request break-glass") &&
+			slices.ContainsFunc(r.Status.Blockers, func(blocker v1alpha2.Blocker) bool {
+				return blocker.Advice == "Ask another member of developers or qa or sre-oncall"
+			})
 	})
 	s.neverMoves(t, "blue")
 	request("alice", "no user can review this break-glass")

@@ -292,15 +292,9 @@ func withoutRepeats(grants []rights.Grant) (unique []rights.Grant) {
 
 // listExceptions names the recorded ways to move traffic without an approval. They are part of the design, so they cause no warning.
 func listExceptions(installed *Installation) []Finding {
-	var groups []string
-	for _, policy := range installed.Policies {
-		if policy.BreakGlass != nil {
-			groups = append(groups, policy.BreakGlass.Groups...)
-		}
-	}
-	slices.Sort(groups)
+	groups := approval.BreakGlassGroups(installed.Policies)
 	breakGlass := "In an emergency, a member of the policies' breakGlass groups" +
-		formatUnlessEmpty(wording.Few(slices.Compact(groups), othersShown), " (%s)") +
+		formatUnlessEmpty(wording.Few(groups, othersShown), " (%s)") +
 		" can promote a change that they did not write. Another person must review it afterward"
 	if len(groups) == 0 && !installed.PoliciesHidden {
 		breakGlass = "Emergency promotions are disabled, because no ApprovalPolicy of this namespace sets breakGlass"

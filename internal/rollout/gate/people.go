@@ -44,7 +44,8 @@ func (g *Gate) waitsForPolicies() (waits []*effect.Wait) {
 
 	if lone := g.LoneRequest; lone != nil && verdict.BreakGlassHelps() {
 		waits = append(waits, effect.NewWait(v1alpha2.ReasonBreakGlass, "a second person to request break-glass (an author is unknown)").
-			By(v1alpha2.ActorApprovers, "diff", "break-glass"))
+			By(v1alpha2.ActorApprovers, "diff", "break-glass").
+			Advise("Ask another member of %s", strings.Join(approval.BreakGlassGroups(g.in.Policies), " or ")))
 	}
 	for _, delay := range verdict.Delays {
 		waits = append(waits, g.waitForDelay(delay, verdict))
