@@ -68,7 +68,7 @@ func TestAuthors(t *testing.T) {
 		"OtherApproves": {reason: "other people can approve", policies: []approval.Policy{qa}, subject: by("alice"), votes: []approval.Vote{yes("bob")},
 			outcome: approval.Approved, because: v1alpha2.ReasonQuorumMet, needed: []string{"prod/qa=bob"}},
 		"Unknown": {reason: "if the list of authors may be incomplete, nobody can approve", policies: []approval.Policy{qa}, subject: approval.Subject{Digest: candidate, Authors: []string{"dev"}}, votes: []approval.Vote{yes("bob")},
-			outcome: approval.Blocked, because: v1alpha2.ReasonAuthorsUnknown, why: map[string]string{"bob": "it does not count yet"}, message: "it is unknown who changed this release"},
+			outcome: approval.Blocked, because: v1alpha2.ReasonAuthorsUnknown, why: map[string]string{"bob": "it is unknown who changed this release"}, message: "it is unknown who changed this release"},
 		"None":     {reason: "every change has an author, so an empty list is incomplete", policies: []approval.Policy{qa}, subject: by(), votes: []approval.Vote{yes("bob")}, outcome: approval.Blocked, because: v1alpha2.ReasonAuthorsUnknown},
 		"Nameless": {reason: "an author without a name is unknown", policies: []approval.Policy{qa}, subject: by("dev", ""), votes: []approval.Vote{yes("bob")}, outcome: approval.Blocked, because: v1alpha2.ReasonAuthorsUnknown},
 		"UnknownAuthor": {reason: "a ConfigMap with an unknown author makes one more approval necessary", policies: []approval.Policy{qa}, subject: approval.Subject{Digest: candidate, Authors: []string{"dev"}, AuthorsKnown: true, UnknownAuthors: v1alpha2.UnknownAuthors{{Kind: v1alpha2.ConfigMap, Name: "settings"}}}, votes: []approval.Vote{yes("bob")},

@@ -81,7 +81,7 @@ func TestBrokenPolicies(t *testing.T) {
 	good := policy("good", users("qa", 1, "bob"))
 	cases(t, map[string]evaluation{
 		"sec/62 no policy": {reason: "without a policy, nothing is approved", votes: votes, outcome: approval.Blocked, because: v1alpha2.ReasonNoPolicy,
-			why: map[string]string{"bob": "it does not count yet: no ApprovalPolicy with rules covers the namespace"}, message: "ask the platform team"},
+			why: map[string]string{"bob": "no ApprovalPolicy with rules covers the namespace"}, message: "ask the platform team"},
 		"NoRules": {reason: "a policy without rules allows no promotion", policies: []approval.Policy{policy("prod")}, votes: votes, outcome: approval.Blocked, because: v1alpha2.ReasonNoPolicy},
 		"NoRulesBesideGood": {reason: "a policy without rules requires no approval", policies: []approval.Policy{good, policy("prod")}, votes: votes,
 			outcome: approval.Approved, because: v1alpha2.ReasonQuorumMet, filled: "1/1", needed: []string{"good/qa=bob"}},
