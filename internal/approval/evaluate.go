@@ -225,7 +225,7 @@ func (s Subject) authorsKnown() bool {
 // reason.
 func (b *ballot) unjudgedVerdict(outcome Outcome, reason, message string) Verdict {
 	for i := range b.votes {
-		b.votes[i].Why = cmp.Or(b.votes[i].Invalid, "it does not count yet: "+message)
+		b.votes[i].Why = cmp.Or(b.votes[i].Invalid, message)
 	}
 	return Verdict{Outcome: outcome, Reason: reason, Votes: b.votes, Message: message}
 }
@@ -244,7 +244,7 @@ func (b *ballot) deniedVerdict(policies []Policy) Verdict {
 	vetoes := b.vetoingUsers()
 	if len(vetoes) > 0 {
 		for _, vote := range b.approvals {
-			b.votes[vote].Why = "it does not count yet: " + denial
+			b.votes[vote].Why = denial
 		}
 		return Verdict{Outcome: Rejected, Reason: v1alpha2.ReasonRejected, Votes: b.votes, Vetoes: vetoes, Message: b.rejectedMessage()}
 	}
