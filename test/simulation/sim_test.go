@@ -33,8 +33,10 @@ const (
 // regressionSeeds have failed in a long run.
 var regressionSeeds = []uint64{
 	135, // A hook returns after a rollback to the adopted revision (I6).
+	247, // A new Release lists a CronJob that an earlier one has left suspended (I19).
 	281, // A deleted Release has left a Deployment that serves from the candidate's slot.
 	317, // A restart and a promotion follow the loss of the active revision (I19, I4).
+	386, // An unapproved Pod appears while the patch of another Service is denied (I25).
 	465, // One write changes the template and lowers spec.replicas (I12).
 }
 

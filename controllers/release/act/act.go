@@ -89,7 +89,7 @@ func (a *Actor) Do(ctx context.Context, rel *v1alpha2.Release, actions []effect.
 		case apierrors.IsConflict(err) || IsOutdated(err):
 			return err
 		case err != nil:
-			a.setRemainingRoles(ctx, rel, actions[i+1:])
+			a.doRemainingPodWrites(ctx, rel, actions[i+1:])
 			return err
 		}
 	}

@@ -66,16 +66,16 @@ func (a *Actor) setPodRole(ctx context.Context, rel *v1alpha2.Release, pod effec
 	return client.IgnoreNotFound(a.patch(ctx, blankObject(rel, effect.Ref{Kind: effect.Pod, Name: pod.Name}), patch))
 }
 
-// setRemainingRoles runs after a failed write. That failure can last, for example if a quota denies the Job of a candidate's check, and
-// new active Pods must not stay idle meanwhile. The retry of the failed write also retries these patches.
-func (a *Actor) setRemainingRoles(ctx context.Context, rel *v1alpha2.Release, remaining []effect.Action) {
+// doRemainingPodWrites runs after a failed write. That failure can last, for example if a policy denies the patch of a Service, or a quota
+// the Job of a check. Meanwhile, unapproved Pods must not keep serving, and new active Pods must not stay idle. The retry of the failed
+// write also retries these writes.
+func (a *Actor) doRemainingPodWrites(ctx context.Context, rel *v1alpha2.Release, remaining []effect.Action) {
 	for _, action := range remaining {
-		pod, setsRole := action.(effect.SetPodRole)
-		if !setsRole {
-			continue
-		}
-		if err := a.setPodRole(WithReason(ctx, pod.Why()), rel, pod); err != nil {
-			return
+		switch action.(type) {
+		case effect.TerminatePod, effect.SetPodRole:
+			if err := a.doAction(WithReason(ctx, action.Why()), rel, action); err != nil && !IsDenied(err) {
+				return
+			}
 		}
 	}
 }

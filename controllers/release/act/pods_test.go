@@ -130,6 +130,21 @@ func TestUnroutePod(t *testing.T) {
 	}
 }
 
+func TestADeniedWriteDoesNotKeepAnUnapprovedPod(t *testing.T) {
+	e := newUnapprovedEndpoint()
+	c := newCluster(t, e.rel, e.pod)
+	denial := apierrors.NewForbidden(corev1.Resource("services"), "web", errors.New("another policy"))
+	c.actor.Append = func(context.Context, effect.Append) error { return denial }
+
+	err := c.carry(release(), effect.Append{}, effect.TerminatePod{Name: "pod", UID: "p", ContentHash: "a", GraceSeconds: 1})
+	if !errors.Is(err, denial) {
+		t.Errorf("got %v, want %v", err, denial)
+	}
+	if pod := get[corev1.Pod](c, "pod"); pod.DeletionTimestamp == nil || pod.Labels[v1alpha2.RoutableLabel] != "" {
+		t.Errorf("the Pod keeps serving, with the labels %v", pod.Labels)
+	}
+}
+
 func TestSetPodRole(t *testing.T) {
 	c := newCluster(t, newUnapprovedEndpoint().pod)
 	wantRole := func(want string) {
