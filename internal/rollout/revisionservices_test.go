@@ -84,3 +84,35 @@ func TestAMeshGetsAWarning(t *testing.T) {
 		}
 	}
 }
+
+func TestAWaitingCandidateKeepsItsRevisionServices(t *testing.T) {
+	repairsService := func(action effect.Action) bool {
+		_, ok := action.(effect.ApplyRevisionService)
+		return ok
+	}
+	replacesPods := func(action effect.Action) bool {
+		_, ok := action.(effect.SetHostAliases)
+		return ok
+	}
+	for name, c := range map[string]struct {
+		change func(ofCandidate *world.StoredRevisionService)
+		want   func(effect.Action) bool
+	}{
+		"another selector": {func(svc *world.StoredRevisionService) { svc.Selector = map[string]string{"app": "evil"} }, repairsService},
+		"deleted":          {func(svc *world.StoredRevisionService) { *svc = world.StoredRevisionService{} }, repairsService},
+		"another address":  {func(svc *world.StoredRevisionService) { svc.Addresses = []string{"10.96.1.1"} }, replacesPods},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := withRevisionServices(t)
+			w.respec(func(s *v1alpha2.ReleaseSpec) { s.Template = template("v2") })
+			w.run()
+			w.respec(func(s *v1alpha2.ReleaseSpec) { s.Paused = true })
+			w.run()
+			in := w.observe()
+			c.change(&in.RevisionServices[len(in.RevisionServices)-1])
+			if actions := rollout.Decide(in).Actions; !slices.ContainsFunc(actions, c.want) {
+				t.Errorf("the actions are %+v", actions)
+			}
+		})
+	}
+}

@@ -51,6 +51,7 @@ func (c *Candidate) deployToIdleColor() {
 			c.Status.ProgressTime = nil
 		}
 		c.pinWhileWaiting()
+		c.keepRevisionServices()
 		return
 	}
 	c.pinTags()

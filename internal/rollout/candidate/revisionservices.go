@@ -26,6 +26,22 @@ func (c *Candidate) hasCurrentAliases() bool {
 	return c.in.HasCurrentAliases(c.environment(), c.revisionServices(c.Status.RevisionHash))
 }
 
+// keepRevisionServices repairs the Services of a candidate that cannot continue, because its Pods still call their addresses.
+func (c *Candidate) keepRevisionServices() {
+	if !c.matchesSpec() {
+		return
+	}
+	environment := c.environment()
+	if !IsDeployed(c.Status, environment) || !environment.WantsPods() {
+		return
+	}
+	services := c.revisionServices(c.Status.RevisionHash)
+	c.out.EnsureRevisionServices(services)
+	if !c.traffic.CanReach(c.Status.Color) {
+		c.out.UpdateHostAliases(environment, services)
+	}
+}
+
 // WaitForRevisionServices is nil once the candidate calls its own Services, and no user can give these other endpoints.
 func (c *Candidate) WaitForRevisionServices() *effect.Wait {
 	if !c.hasCurrentAliases() {
