@@ -61,10 +61,11 @@ func Claim(in *world.World, out *effect.Output, r promoted.Revisions, services t
 	claim.Replicas = map[v1alpha2.Slot]int32{}
 	for _, deployment := range claim.Deployments {
 		replicas := r.LimitIdleReplicas(r.Size(in)(deployment.Slot.Workload))
-		if mayHaveNoPods && r.IsHandedOver(in, deployment) { // The team's Service would reach them.
+		isCalled := called.Has(deployment.Slot)
+		if mayHaveNoPods && !isCalled && r.IsHandedOver(in, deployment) { // The team's Service would reach them.
 			replicas = 0
 		}
-		if replacesPods && !called.Has(deployment.Slot) && isTimeToMoveConnections(out, r, services, isBroken(r, facts, deployment)) {
+		if replacesPods && !isCalled && isTimeToMoveConnections(out, r, services, isBroken(r, facts, deployment)) {
 			replicas += replaceNextPod(in, out, r, facts, deployment, replicas)
 		}
 		claim.Replicas[deployment.Slot] = replicas

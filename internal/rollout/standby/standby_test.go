@@ -10,6 +10,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/countersign/countersign/api/v1alpha2"
+	"github.com/countersign/countersign/internal/revision"
 	"github.com/countersign/countersign/internal/rollout/candidate"
 	"github.com/countersign/countersign/internal/rollout/health"
 	. "github.com/countersign/countersign/internal/rollout/stagetest"
@@ -75,6 +76,31 @@ func TestReplacingThePreviousPods(t *testing.T) {
 		{"the active Pods need the room", func(p *Case) { p.Status.Active.Shortage = &v1alpha2.ShortageStatus{} }, NoEffect},
 		{"the spec turns it off", func(p *Case) { p.Release.Spec.KeepPreviousPods = true }, NoEffect},
 		{"the active revision turns it off", func(p *Case) { p.Revisions[0].Stored.Spec.KeepPreviousPods = true }, NoEffect},
+	})
+}
+
+// The team has taken back the workload api, which the previous revision of shop calls.
+func TestAHandedOverBackendEndsAfterItsCallers(t *testing.T) {
+	apiSlot := v1alpha2.Slot{Kind: v1alpha2.Deployment, Workload: "api", Color: Green}
+	step := func(p *Case, s *promotedtest.Stages) {
+		api := Running("0")
+		api.Slot = apiSlot
+		s.In.Instances = append(s.In.Instances, api)
+		s.Revisions.Previous.TemplateHash = s.In.InColors(Green).TemplateHash()
+		s.Write(standby.Claim(s.In, &s.Out, s.Revisions, s.Traffic, standby.Facts{})...)
+	}
+	handedOver := func(p *Case) {
+		p.Status.Active.StartTime = *Ago(50)
+		p.FormerWorkloads = []world.FormerWorkload{{Slot: apiSlot, Source: "api", IsAvailable: true}}
+		content := &p.StoredRevision("d0").Revision
+		content.Workloads = append(content.Workloads, v1alpha2.Workload{Kind: v1alpha2.Deployment, Name: "api", Strategy: v1alpha2.BlueGreen})
+		content.Services = []revision.Service{{Name: "api", Workload: "api", Ports: []corev1.ServicePort{{Port: 80}}}}
+		content.AliasedServices = []string{"api"}
+	}
+	base := All(ReplacedStored, WithPrevious, Observed, Counted(0), ActiveStored, GreenHas("ABC"), handedOver)
+	promotedtest.Tables.Step(t, base, step, []Row{
+		{"its callers can have clients", AsIs, "wake 10s"},
+		{"they call the usual Service", func(p *Case) { p.StoredRevision("d0").AliasedServices = nil }, "Scale(green 0), wake 10s"},
 	})
 }
 
