@@ -76,6 +76,7 @@ func trimSource(o client.Object) {
 		v1alpha2.ConfigAuthorsAnnotation,
 		v1alpha2.RestartRequestAnnotation,
 		v1alpha2.ScheduledAnnotation,
+		v1alpha2.SuspendedAtAnnotation,
 		v1alpha2.RunAnnotation,
 		v1alpha2.DeferredReplicasAnnotation,
 		mirror.Annotation,

@@ -200,7 +200,9 @@ func (s *Workloads) mayRunBeforePromotion(workload v1alpha2.Workload) bool {
 	}
 	object := InstanceOf(s.in, &workload)
 	isFromEarlierRelease := object.UID != "" && object.Epoch != epochBeforePromotion
-	if isFromEarlierRelease {
+	// A source that was suspended before this Release, for example by an earlier one, can have content that has never run.
+	wouldStartSchedule := object.UID == "" && !source.WasScheduled
+	if isFromEarlierRelease || wouldStartSchedule {
 		return false
 	}
 	if s.in.UnmanagedWorkloads.Judge(&workload.Pod().Spec).Denied() {
