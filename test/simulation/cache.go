@@ -80,6 +80,15 @@ func (c *lagging) list(k kind, keep func(client.Object) bool) []client.Object {
 	})
 }
 
+// listSources is the operator's second cache, which has the objects that a Release has paused. The model omits its Deployments, because
+// it runs no Pods for one that the operator hands back to its team. The integration and differential tests cover that.
+func (c *lagging) listSources(k kind, keep func(client.Object) bool) []client.Object {
+	if k != kindCronJob {
+		return nil
+	}
+	return c.shelves[k].sorted(func(o client.Object) bool { return o.GetLabels()[v1alpha2.TemplateOfLabel] != "" && keep(o) })
+}
+
 func labelled(o client.Object) bool {
 	_, has := o.GetLabels()[v1alpha2.ReleaseLabel]
 	return has

@@ -104,7 +104,7 @@ func (c *modelClient) List(_ context.Context, into client.ObjectList, opts ...cl
 	k := listKind(into)
 	if c.cache != nil {
 		c.faults.cached("list " + k.String())
-		fill(into, c.cache.list(k, keep))
+		fill(into, append(c.cache.list(k, keep), c.cache.listSources(k, keep)...))
 		return nil
 	}
 	if err := c.faults.read("list " + k.String()); err != nil {

@@ -73,12 +73,22 @@ func (o *oracle) partsBefore(spec *fullSpec, adoptedDigest string) map[key]strin
 	return parts
 }
 
-// schedulesOf describes those CronJobs of a spec whose sources have run.
+// noteSchedules remembers which CronJobs are suspended when a Release is created. An earlier Release can have left them so.
+func (o *oracle) noteSchedules() {
+	o.keptSchedules = map[key]string{}
+	o.suspendedBefore = map[key]bool{}
+	for _, c := range live[*batchv1.CronJob](o.sim, kindCronJob, nil) {
+		o.suspendedBefore[keyOf(c)] = *c.Spec.Suspend
+	}
+}
+
+// schedulesOf describes those CronJobs of a spec whose sources ran until the Release was created.
 func (s *sim) schedulesOf(spec *v1alpha2.ReleaseSpec) map[key]string {
 	ran := map[key]string{}
 	for _, c := range s.resolved(spec).CronJobs {
 		k := sourceKey(kindCronJob, c.Name)
-		if source, _ := s.server.get(k).(*batchv1.CronJob); source != nil && source.Status.LastScheduleTime != nil {
+		source, _ := s.server.get(k).(*batchv1.CronJob)
+		if source != nil && source.Status.LastScheduleTime != nil && !s.oracle.suspendedBefore[k] {
 			ran[partKey(kindCronJob, c.Name)] = cronJobLine(&source.Spec)
 		}
 	}

@@ -26,6 +26,8 @@ type followers struct {
 	startedEarly map[key]string
 	// keptSchedules is the content with which the operator has continued each adopted CronJob. Its source can have changed since.
 	keptSchedules map[key]string
+	// suspendedBefore has the CronJobs that were suspended when the Release was created.
+	suspendedBefore map[key]bool
 	// incompleteAt is since when a worker lacks Pods of its template.
 	incompleteAt map[string]time.Time
 	// starved are the digests of revisions with a worker that lacked Pods for the whole progress deadline.

@@ -298,6 +298,7 @@ func (o *oracle) observeRelease(r record) {
 		o.deleted(r.before.(*v1alpha2.Release))
 	case r.before == nil:
 		o.open(r.after.GetUID())
+		o.noteSchedules()
 		o.authors[r.actor] = true
 		o.wroteImage(r.actor, &v1alpha2.ReleaseSpec{}, &r.after.(*v1alpha2.Release).Spec)
 		o.contentAt = r.version
