@@ -131,6 +131,8 @@ type ballot struct {
 	digest  string
 	rejects bool
 	at      time.Time
+	// content is that of the spec at the time of the vote.
+	content string
 }
 
 // offer is what people could see when they voted on a digest.
@@ -385,7 +387,7 @@ func (o *oracle) cast(actor, suffix, was, now string) {
 		return
 	}
 	digest, rejects := strings.CutPrefix(now, "reject:")
-	o.votes[suffix] = ballot{user: actor, digest: digest, rejects: rejects, at: o.sim.clock}
+	o.votes[suffix] = ballot{user: actor, digest: digest, rejects: rejects, at: o.sim.clock, content: contentOf(o.sim.release().Spec)}
 	o.suffixes[actor] = suffix
 	o.sim.seen.add("votes")
 }

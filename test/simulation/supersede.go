@@ -34,7 +34,7 @@ func (o *oracle) votedFor(digest string) bool {
 }
 
 // superseded checks I6 and I8: a new candidate inherits neither checks nor votes from the one that
-// it replaces.
+// it replaces. Only a rejection stays with its content, which can return.
 func (o *oracle) superseded(was, now *v1alpha2.ReleaseStatus) {
 	c, had := now.Candidate, was.Candidate
 	if c == nil || had == nil || had.Digest == "" || c.RevisionHash == had.RevisionHash {
@@ -55,7 +55,9 @@ func (o *oracle) superseded(was, now *v1alpha2.ReleaseStatus) {
 		o.sim.violate("I8", "candidate %d replaces %d, but inherits its results: digest %q, tested at %v", c.RevisionNumber, had.RevisionNumber, c.Digest, c.TestTime)
 	}
 	for _, v := range now.Votes {
-		if v.Counted {
+		cast := o.votes[v.Key]
+		rejectsThisContent := cast.rejects && cast.content == o.offered[c.Digest].content
+		if v.Counted && !rejectsThisContent {
 			o.sim.violate("I6", "a vote of %s counts for candidate %d, which has no digest yet", v.User, c.RevisionNumber)
 		}
 	}
