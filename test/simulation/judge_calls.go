@@ -243,29 +243,45 @@ func (o *oracle) podWithWrongAddress() string {
 	return ""
 }
 
+// currentLabels returns the revision labels of the serving revision, the rollback target and the candidate.
+func (o *oracle) currentLabels() map[string]bool {
+	current := map[string]bool{}
+	rel := o.sim.release()
+	if rel == nil {
+		return current
+	}
+	for _, digest := range []string{o.serving, o.free} {
+		if c := o.promoted[digest]; c != nil {
+			current[c.to.Label()] = true
+		}
+	}
+	if c := rel.Status.Candidate; c != nil {
+		current[c.RevisionHash] = true
+		current[c.RevisionHash+v1alpha2.FirstPodSuffix] = true
+	}
+	return current
+}
+
 // callsAtRest checks that the operator has repaired the addresses of what runs, and has left no revision Service without a use.
 func (o *oracle) callsAtRest() {
 	s, rel := o.sim, o.sim.release()
-	used := map[string]bool{}
+	current := o.currentLabels()
+	used := maps.Clone(current)
 	for _, d := range s.deployments() {
-		used[d.Spec.Template.Labels[v1alpha2.RevisionLabel]] = true
-		if rel != nil && labelled(d) && *d.Spec.Replicas > 0 && o.hasWrongAddress(&d.Spec.Template) {
+		label := d.Spec.Template.Labels[v1alpha2.RevisionLabel]
+		used[label] = true
+		if rel == nil || !labelled(d) || *d.Spec.Replicas == 0 {
+			continue
+		}
+		// Nobody calls the Pods of a superseded candidate, and nothing stores its content. Its successor replaces them once it may start.
+		isStopped := rel.Spec.Paused || conditionOf(&rel.Status, v1alpha2.ConditionStalled) != nil
+		awaitsReplacement := !current[label] && isStopped
+		if !awaitsReplacement && o.hasWrongAddress(&d.Spec.Template) {
 			s.violate("I26", "Deployment %s keeps calling%s, which leads elsewhere: %s", d.Name, addressesOf(&d.Spec.Template), s.whyNot())
 		}
 	}
 	for _, p := range live[*corev1.Pod](s, kindPod, nil) {
 		used[s.pods[p.Name].template.Labels[v1alpha2.RevisionLabel]] = true
-	}
-	if rel != nil {
-		for _, digest := range []string{o.serving, o.free} {
-			if c := o.promoted[digest]; c != nil {
-				used[c.to.Label()] = true
-			}
-		}
-		if c := rel.Status.Candidate; c != nil {
-			used[c.RevisionHash] = true
-			used[c.RevisionHash+v1alpha2.FirstPodSuffix] = true
-		}
 	}
 	for _, svc := range s.revisionServices() {
 		if !used[aliasOf(svc).revision] {
