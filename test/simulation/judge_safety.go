@@ -177,7 +177,7 @@ func (o *oracle) previousPodsKept(r record, earlierChange int64) {
 		o.violateIfKnown("I3", "Pod %s is replaced after an irreversible revision", was.Name)
 	}
 
-	if a := rel.Status.Active; a.ObservedSeconds >= a.ObservationSeconds && o.standbyCannotStart(a, previous.Color) {
+	if a := rel.Status.Active; a.ObservedSeconds >= a.ObservationSeconds && (o.standbyCannotStart(a, previous.Color) || o.becameOverdueInFaults(a)) {
 		return // The observation waits only for the open connections.
 	}
 	left := int32(0)
@@ -202,6 +202,11 @@ func (o *oracle) previousPodsKept(r record, earlierChange int64) {
 func (o *oracle) standbyCannotStart(a *v1alpha2.ActiveStatus, previous v1alpha2.Color) bool {
 	isOverdue := a.ObservedTime != nil && o.sim.clock.Sub(a.ObservedTime.Time) >= seconds(a.ProgressDeadlineSeconds)
 	return slices.ContainsFunc(o.podsIn(previous), func(p *corev1.Pod) bool { return !ready(p) && (isOverdue || !o.hasNode(p)) })
+}
+
+// becameOverdueInFaults reports whether faults, such as a denied deletion, lasted until a progress deadline after the observed time.
+func (o *oracle) becameOverdueInFaults(a *v1alpha2.ActiveStatus) bool {
+	return a.ObservedTime != nil && a.ObservedTime.Add(seconds(a.ProgressDeadlineSeconds)).Before(o.calmAt)
 }
 
 func (o *oracle) hasNode(p *corev1.Pod) bool {
