@@ -104,7 +104,7 @@ func (s *sim) stopEarlyStart() {
 		s.seen.add("Releases deleted after an early start")
 	}
 
-	s.mustEdit(addWorker)
+	s.must(s.deploy(s.oracle.offered[activeIn(s.release())].image, addWorker)) // A deletion of the Release has also deleted its hooks.
 	s.promoteSpec("a new worker")
 	s.releasePods()
 	s.selectPods(dave, "mail")

@@ -59,6 +59,9 @@ func (s *sim) pruneSource(u user, name string) {
 // recordDeletion is a model of the webhook with the ClusterRole countersign-deletion-recorder.
 func (s *sim) recordDeletion(deletion receipt.Deletion) {
 	next := s.release().DeepCopy()
+	if next == nil {
+		return
+	}
 	deletions := receipt.DeletionsOf(next, clusterID, s.handler.Verifier).With(deletion)
 	envelope, err := s.signer.SignDeletions(context.Background(), deletions)
 	s.must(err)

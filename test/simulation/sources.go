@@ -114,11 +114,7 @@ func (s *sim) applySources(u user, stored *v1alpha2.ReleaseSpec) {
 	web.Name = releaseName
 	s.applySource(u, web)
 	for _, ref := range spec.Workloads {
-		if isAbsent(ref) {
-			s.pruneSource(u, nameOf(ref))
-		} else {
-			s.applySource(u, s.parts.app.manifests[ref.Name])
-		}
+		s.applyWorkload(u, ref)
 	}
 }
 
@@ -127,10 +123,19 @@ func (s *sim) applySources(u user, stored *v1alpha2.ReleaseSpec) {
 func (s *sim) dropRecreate(u user, stored *v1alpha2.ReleaseSpec) {
 	for _, ref := range editable(*stored).Workloads {
 		have, exists := s.server.get(sourceKey(kindDeployment, nameOf(ref))).(*appsv1.Deployment)
-		isBlueGreenServer := isServer(ref) && !isAbsent(ref) && ref.Strategy != v1alpha2.InPlace
+		isBlueGreenServer := isServer(ref) && ref.Strategy != v1alpha2.InPlace
 		if exists && isBlueGreenServer && have.Spec.Strategy.Type == appsv1.RecreateDeploymentStrategyType {
-			s.applySource(u, s.parts.app.manifests[ref.Name])
+			s.applyWorkload(u, ref)
 		}
+	}
+}
+
+// applyWorkload writes the source of a workload of an editable spec, or prunes it if the workload is absent.
+func (s *sim) applyWorkload(u user, ref v1alpha2.WorkloadRef) {
+	if isAbsent(ref) {
+		s.pruneSource(u, nameOf(ref))
+	} else {
+		s.applySource(u, s.parts.app.manifests[ref.Name])
 	}
 }
 
