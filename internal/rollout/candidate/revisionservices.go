@@ -26,16 +26,21 @@ func (c *Candidate) hasCurrentAliases() bool {
 	return c.in.HasCurrentAliases(c.environment(), c.revisionServices(c.Status.RevisionHash))
 }
 
-// keepRevisionServices repairs the Services of a candidate that cannot continue, because its Pods still call their addresses.
+// keepRevisionServices repairs the Services of a candidate that cannot continue, because its Pods still call their addresses. It uses
+// the stored revision, because the spec may have changed, or lack a Service.
 func (c *Candidate) keepRevisionServices() {
-	if !c.matchesSpec() {
+	if c.Status == nil {
 		return
 	}
-	environment := c.environment()
+	stored := c.in.StoredRevision(c.Status.Digest)
+	if stored == nil {
+		return
+	}
+	environment := c.in.EnvironmentFor(stored.Workloads, c.Status.Color)
 	if !IsDeployed(c.Status, environment) || !environment.WantsPods() {
 		return
 	}
-	services := c.revisionServices(c.Status.RevisionHash)
+	services := world.RevisionServicesFor(&stored.Revision, c.Status.RevisionHash, c.Status.Color)
 	c.out.EnsureRevisionServices(services)
 	if !c.traffic.CanReach(c.Status.Color) {
 		c.out.UpdateHostAliases(environment, services)
