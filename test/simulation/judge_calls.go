@@ -273,10 +273,11 @@ func (o *oracle) callsAtRest() {
 		if rel == nil || !labelled(d) || *d.Spec.Replicas == 0 {
 			continue
 		}
-		// Nobody calls the Pods of a superseded candidate, and nothing stores its content. Its successor replaces them once it may start.
+		// Nothing stores a candidate that is superseded, or has no digest yet. Nobody calls its Pods, and they wait until the Release goes on.
+		hasNoDigest := rel.Status.Candidate != nil && rel.Status.Candidate.RevisionHash == label && onOffer(rel) == ""
 		isStopped := rel.Spec.Paused || conditionOf(&rel.Status, v1alpha2.ConditionStalled) != nil
-		awaitsReplacement := !current[label] && isStopped
-		if !awaitsReplacement && o.hasWrongAddress(&d.Spec.Template) {
+		mustWait := isStopped && (!current[label] || hasNoDigest)
+		if !mustWait && o.hasWrongAddress(&d.Spec.Template) {
 			s.violate("I26", "Deployment %s keeps calling%s, which leads elsewhere: %s", d.Name, addressesOf(&d.Spec.Template), s.whyNot())
 		}
 	}
