@@ -146,7 +146,9 @@ func (o *oracle) podsStart(r record) {
 func (o *oracle) approvedBefore(rel *v1alpha2.Release, hash string) bool {
 	st := &rel.Status
 	free := o.promoted[o.free]
-	return st.Active != nil && st.Active.RevisionHash == hash || st.Previous != nil && st.Previous.RevisionHash == hash ||
+	// A restore can give the active revision a new hash, and its Pods keep the old one.
+	isActive := st.Active != nil && (st.Active.RevisionHash == hash || st.Active.Label() == hash)
+	return isActive || st.Previous != nil && st.Previous.RevisionHash == hash ||
 		st.Switch.InFlight() && st.Switch.To.RevisionHash == hash || free != nil && free.to.RevisionHash == hash
 }
 
