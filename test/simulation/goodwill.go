@@ -48,7 +48,7 @@ func (s *sim) atRest() {
 		if svc == nil && (!names(rel, ref.Name) || disables(&rel.Spec, ref.Name)) {
 			continue // removed from the spec or disabled, and then deleted
 		}
-		if !leads && stalled == nil {
+		if !leads && stalled == nil && !s.oracle.hasNothingToSelect(svc, &a.RevisionStatus) {
 			s.violate("I12", "Service %s does not select %s, and condition Stalled is missing", ref.Name, a.Color)
 		}
 	}

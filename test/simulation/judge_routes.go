@@ -82,6 +82,13 @@ func (o *oracle) leads(svc *corev1.Service, revision *v1alpha2.RevisionStatus) b
 	return slices.ContainsFunc(o.routesOf(svc.Name, revision), func(want map[string]string) bool { return maps.Equal(route(svc), want) })
 }
 
+// hasNothingToSelect reports whether a Service selects no color, and a revision has no workload for it either. A rollback leaves such a
+// Service if it removes its workload.
+func (o *oracle) hasNothingToSelect(svc *corev1.Service, revision *v1alpha2.RevisionStatus) bool {
+	selectsNothing := svc != nil && svc.Spec.Selector[v1alpha2.ColorLabel] == v1alpha2.ColorNone
+	return selectsNothing && o.offered[revision.Digest].backendOf(svc.Name) == ""
+}
+
 // selectsRevision reports whether a Service selects its workload in a revision, alone or during an overlap.
 func (o *oracle) selectsRevision(svc *corev1.Service, revision *v1alpha2.RevisionStatus) bool {
 	isInSelector := func(want map[string]string) bool { return matches(want, svc.Spec.Selector) }
