@@ -33,6 +33,7 @@ const (
 // regressionSeeds have failed in a long run.
 var regressionSeeds = []uint64{
 	135, // A hook returns after a rollback to the adopted revision (I6).
+	210, // A Service gets other ports while the Pods of a rolled-back candidate still run (I21).
 	247, // A new Release lists a CronJob that an earlier one has left suspended (I19).
 	281, // A deleted Release has left a Deployment that serves from the candidate's slot.
 	317, // A restart and a promotion follow the loss of the active revision (I19, I4).

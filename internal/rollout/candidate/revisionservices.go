@@ -42,7 +42,7 @@ func (c *Candidate) keepRevisionServices() {
 	}
 	services := world.RevisionServicesFor(&stored.Revision, c.Status.RevisionHash, c.Status.Color)
 	c.out.EnsureRevisionServices(services)
-	if !c.traffic.CanReach(c.Status.Color) {
+	if environment.Any(c.in.HasLostAddress) && !c.traffic.CanReach(c.Status.Color) {
 		c.out.UpdateHostAliases(environment, services)
 	}
 }
