@@ -89,6 +89,15 @@ func (o *oracle) hasNothingToSelect(svc *corev1.Service, revision *v1alpha2.Revi
 	return selectsNothing && o.offered[revision.Digest].backendOf(svc.Name) == ""
 }
 
+// losesItsWorkload reports whether a rollback in flight restores a revision that has no workload for a Service.
+func (o *oracle) losesItsWorkload(svc *corev1.Service) bool {
+	rel := o.sim.release()
+	if rel == nil || !rel.Status.Switch.InFlight() || rel.Status.Switch.Reason != v1alpha2.SwitchRollback {
+		return false
+	}
+	return o.offered[rel.Status.Switch.To.Digest].backendOf(svc.Name) == ""
+}
+
 // selectsRevision reports whether a Service selects its workload in a revision, alone or during an overlap.
 func (o *oracle) selectsRevision(svc *corev1.Service, revision *v1alpha2.RevisionStatus) bool {
 	isInSelector := func(want map[string]string) bool { return matches(want, svc.Spec.Selector) }

@@ -221,6 +221,9 @@ func (o *oracle) aligned(r record) {
 	if !isOurs(svc) {
 		return // narrowed judges the Services of a deleted Release
 	}
+	if o.losesItsWorkload(svc) {
+		return // A candidate can have the Deployment of that name, and the Service must not reach it.
+	}
 	name := nameInColor(svc.Spec.Selector[v1alpha2.WorkloadLabel], v1alpha2.Color(svc.Spec.Selector[v1alpha2.ColorLabel]))
 	for _, d := range o.sim.deployments() {
 		if d.Name == name && labelled(d) && o.tampered[name] == 0 && !matches(svc.Spec.Selector, d.Spec.Template.Labels) {
