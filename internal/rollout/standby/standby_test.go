@@ -86,7 +86,7 @@ func TestAHandedOverBackendEndsAfterItsCallers(t *testing.T) {
 		api := Running("0")
 		api.Slot = apiSlot
 		s.In.Instances = append(s.In.Instances, api)
-		s.Revisions.Previous.TemplateHash = s.In.InColors(Green).TemplateHash()
+		s.Previous.TemplateHash = s.In.InColors(Green).TemplateHash()
 		s.Write(standby.Claim(s.In, &s.Out, s.Revisions, s.Traffic, standby.Facts{})...)
 	}
 	handedOver := func(p *Case) {
