@@ -74,6 +74,18 @@ func TestForeignEndpointsOfARevisionServiceCloseTheGate(t *testing.T) {
 	}
 }
 
+func TestAvailableNamesAPodWithAnOldAddress(t *testing.T) {
+	in := withRevisionServices(t).observe()
+	deployment := deploymentIn(in, in.Release.Status.Active.Color)
+	old := slices.Clone(deployment.Template.Spec.HostAliases)
+	old[0].IP = "10.96.9.9"
+	deployment.Pods[0].HostAliases = old
+	const says = "gets traffic, but it calls the old address of a revision Service. The operator replaces it"
+	if conditions := fmt.Sprint(rollout.Decide(in).Status.Conditions); !strings.Contains(conditions, says) {
+		t.Errorf("the conditions are %s", conditions)
+	}
+}
+
 func TestAMeshGetsAWarning(t *testing.T) {
 	for hasSetting, w := range map[bool]*model{false: stable(t), true: withRevisionServices(t)} {
 		in := w.observe()

@@ -527,6 +527,18 @@ func TestTerminatingEndpoints(t *testing.T) {
 	}
 }
 
+// The EndpointSlice still lists a replaced Pod shortly after it has ended, or has lost its labels.
+func TestTheEndpointOfADepartedPodHidesNoReadyOne(t *testing.T) {
+	for ready, want := range map[string]bool{"new": true, "!new": false} {
+		slice := endpoints("shop", "s", "old", ready)
+		slice.Endpoints[0].Conditions = discoveryv1.EndpointConditions{Ready: new(false), Serving: new(true), Terminating: new(true)}
+		got := see(t, service("shop", nil), deployment("blue"), pod("new", "blue", want), slice).Services[0].Endpoints
+		if got.HasReady(v1alpha2.Blue) != want {
+			t.Errorf("with the endpoint %s, it sees %+v", ready, got)
+		}
+	}
+}
+
 func TestPreview(t *testing.T) {
 	preview := service("shop-preview", func(s *corev1.Service) { s.Labels[v1alpha2.RoleLabel] = v1alpha2.RolePreview })
 	s := see(t, service("shop", nil), preview, pod("b", "blue", true), endpoints("shop-preview", "p", "b"))

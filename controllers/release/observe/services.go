@@ -481,6 +481,9 @@ func countEndpoints(
 
 			if isTerminatingEndpoint(endpoint.Conditions) {
 				counts.Terminating++
+				if _, hasSlot := slotOfPod[pod]; !hasSlot {
+					counts.Departed++
+				}
 			}
 			if isOutdated[pod] {
 				counts.Outdated++

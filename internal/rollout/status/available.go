@@ -75,7 +75,7 @@ func (r *report) failedCheckCondition() (c condition, hasFailed bool) {
 // availableConditionOfRestore says whether the revision from a backup serves traffic.
 func (r *report) availableConditionOfRestore() condition {
 	restored := r.in.RestoredDeployment()
-	if slices.ContainsFunc(r.in.Services, func(svc world.Service) bool { return hasReadyEndpoint(&svc, restored.Slot.Color) }) {
+	if slices.ContainsFunc(r.in.Services, func(svc world.Service) bool { return svc.Endpoints.HasReady(restored.Slot.Color) }) {
 		return conditionTrue(v1alpha2.ReasonRestorePending, fmt.Sprintf("The restored Pods in %s serve traffic", restored.Slot))
 	}
 	return conditionFalse(v1alpha2.ReasonRestorePending,
@@ -127,7 +127,7 @@ func (r *report) whyServiceIsUnavailable() string {
 	for _, deployment := range r.essentialDeployments() {
 		unserved := world.Find(r.in.Services, func(svc *world.Service) bool {
 			isRoutedToIt := r.in.MayWriteSelector(svc) && active.SlotBehind(svc.Name) == deployment.Slot
-			return isRoutedToIt && !hasReadyEndpoint(svc, deployment.Slot.Color) && !r.isFollowingSwitch(svc)
+			return isRoutedToIt && !svc.Endpoints.HasReady(deployment.Slot.Color) && !r.isFollowingSwitch(svc)
 		})
 		if unserved != nil {
 			return fmt.Sprintf("Service %s has no ready endpoint in %s", unserved.Name, deployment.Slot)
@@ -164,20 +164,25 @@ func (r *report) isFollowingSwitch(svc *world.Service) bool {
 	return (responds || isNew) && meta.IsStatusConditionTrue(r.in.Release.Status.Conditions, v1alpha2.ConditionAvailable)
 }
 
-func hasReadyEndpoint(svc *world.Service, color v1alpha2.Color) bool {
-	return svc.Endpoints.Of(color) > svc.Endpoints.Terminating
-}
-
 // foreignTraffic names an object or a Pod that takes traffic from a Service of the active revision, or returns nil.
 func (r *report) foreignTraffic() *effect.Wait {
 	active := r.status.Active
-	if active != nil && r.Traffic.SwitchInFlight() == nil {
-		getsTraffic := func(pod world.Pod) bool { return pod.IsServing() && pod.ContentHash == active.Label() }
-		if pod := r.in.EnvironmentOf(&active.RevisionStatus).OutdatedPod(getsTraffic); pod != nil {
-			return effect.NewWait(v1alpha2.ReasonForeignEndpoints,
-				"Pod %s gets traffic, but it does not run the active revision", pod.Name).
-				Advise("The operator deletes it")
+	if active == nil || r.Traffic.SwitchInFlight() != nil {
+		return r.Verification.ForeignTraffic
+	}
+
+	getsTraffic := func(pod world.Pod) bool { return pod.IsServing() && pod.ContentHash == active.Label() }
+	for _, deployment := range r.in.EnvironmentOf(&active.RevisionStatus) {
+		pod := deployment.OutdatedPod(getsTraffic)
+		if pod == nil {
+			continue
 		}
+		flaw := "does not run the active revision"
+		if deployment.HasOtherAddresses(*pod) {
+			flaw = "calls the old address of a revision Service"
+		}
+		return effect.NewWait(v1alpha2.ReasonForeignEndpoints, "Pod %s gets traffic, but it %s", pod.Name, flaw).
+			Advise("The operator replaces it")
 	}
 	return r.Verification.ForeignTraffic
 }

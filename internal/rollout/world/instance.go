@@ -220,16 +220,20 @@ func (d *Instance) OutdatedPod(some func(Pod) bool) *Pod {
 // terminates runs them: the images of the workload are those that it started with.
 func (d *Instance) OutdatedPods() (outdated []Pod) {
 	pinned := d.PinnedImages()
-	aliases := hostaliases.Added(d.Template)
 	for _, pod := range d.Pods {
 		isEndingFirstPod := pod.Terminating && pod.RevisionHash == d.RevisionHash+v1alpha2.FirstPodSuffix
 		hasRevision := pod.RevisionHash == d.RevisionHash || isEndingFirstPod
-		callsOtherServices := !isEndingFirstPod && hostaliases.Conflicts(pod.HostAliases, aliases)
+		callsOtherServices := !isEndingFirstPod && d.HasOtherAddresses(pod)
 		if !hasRevision || runsOtherImage(pod, pinned) || callsOtherServices {
 			outdated = append(outdated, pod)
 		}
 	}
 	return outdated
+}
+
+// HasOtherAddresses reports whether a Pod resolves a Service to another address than the template does.
+func (d *Instance) HasOtherAddresses(pod Pod) bool {
+	return len(pod.HostAliases) > 0 && hostaliases.Conflicts(pod.HostAliases, hostaliases.Added(d.Template))
 }
 
 // PinnedImage is the digest by which a template names the image of a container.

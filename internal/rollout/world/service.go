@@ -148,6 +148,9 @@ type Endpoints struct {
 	// Terminating are the terminating ones among them. Nodes send traffic to these when no other
 	// endpoint is ready.
 	Terminating int
+	// Departed are those of Terminating whose Pods belong to no workload of the Release. For example, a Pod has just ended, or has lost
+	// its routing labels.
+	Departed int
 	// Outdated are those whose Pods have an older template than their
 	// Deployment.
 	Outdated int
@@ -167,6 +170,14 @@ func (e Endpoints) Of(c v1alpha2.Color) int {
 		return e.Green
 	}
 	return e.InPlace
+}
+
+// HasReady reports whether a color has an endpoint that does not terminate.
+func (e Endpoints) HasReady(c v1alpha2.Color) bool {
+	if c == v1alpha2.Adopted {
+		return e.Of(c) > e.Terminating
+	}
+	return e.Of(c) > e.Terminating-e.Departed
 }
 
 // AllBelongTo reports whether there are at least n ready endpoints, and all belong to the current template
