@@ -258,12 +258,18 @@ func (u *users) judgeAvailability() {
 		detail := fmt.Sprintf("has Available=%s (%s: %s), but %s", available.Status, available.Reason, available.Message, truth)
 		u.report(finding{judge: availability, object: "Release shop", details: []string{detail}})
 	}
-	if healthyFor > availableWithin && available.Status != metav1.ConditionTrue {
+	if healthyFor > availableWithin && available.Status != metav1.ConditionTrue && !u.doubtsLostBackend(available) {
 		contradict("all serving Pods have been healthy for " + availableWithin.String())
 	}
 	if downFor > availableWithin && available.Status != metav1.ConditionFalse {
 		contradict("a listed Service has had no ready Pod for " + availableWithin.String())
 	}
+}
+
+// doubtsLostBackend reports whether Available is Unknown because ready Pods still call the old address of their backend.
+func (u *users) doubtsLostBackend(available *metav1.Condition) bool {
+	isReplacingPods := time.Now().Add(-availableWithin).Before(u.backendLostUntil)
+	return isReplacingPods && available.Status == metav1.ConditionUnknown && strings.Contains(available.Message, "calls the old address")
 }
 
 // measure returns how long a state has lasted.
