@@ -373,10 +373,12 @@ type ApprovalRule struct {
 	// cluster-admin, is not sufficient. Defaults to Listed.
 	// +optional
 	Approvers Approvers `json:"approvers,omitempty"`
-	// canVeto allows this rule's approvers to veto a candidate. Their rejection blocks it until
-	// they withdraw it. Defaults to false.
+	// canVeto defines what a rejection by one of this rule's approvers does. If unset, it blocks
+	// the candidate until they withdraw it, but never urgent work: break-glass, a reinstatement,
+	// or a candidate that changes only the values of Secrets. With true, it also blocks these.
+	// With false, it only warns the other approvers.
 	// +optional
-	CanVeto bool `json:"canVeto,omitempty"`
+	CanVeto *bool `json:"canVeto,omitempty"`
 	// codeReviews lets pull request reviews satisfy this rule. Each change since the active
 	// revision then needs requiredApprovals reviews, or the rule needs in-cluster approvals. The
 	// Git host and the job that signs attestations become trusted. By default, only those approvals

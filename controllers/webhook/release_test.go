@@ -49,7 +49,7 @@ func prod() *v1alpha2.ApprovalPolicy {
 		Namespaces: []string{"shop*"},
 		Rules: []v1alpha2.ApprovalRule{
 			{Name: "qa", RequiredApprovals: 1, Groups: []string{"oidc:qa"}},
-			{Name: "security", RequiredApprovals: 1, Users: []string{carol}, CanVeto: true},
+			{Name: "security", RequiredApprovals: 1, Users: []string{carol}, CanVeto: new(true)},
 		},
 		ValidFor: metav1.Duration{Duration: 24 * time.Hour},
 		People:   []v1alpha2.Person{{Name: "dev", Users: []string{dev, "dev-admin@corp"}}},

@@ -133,7 +133,7 @@ func FromSpec(name string, spec v1alpha2.ApprovalPolicySpec) Policy {
 			Users:             r.Users,
 			Groups:            r.Groups,
 			RBAC:              r.Approvers == v1alpha2.ByRBAC,
-			CanVeto:           r.CanVeto,
+			CanVeto:           r.CanVeto != nil && *r.CanVeto,
 			CodeReviews:       r.CodeReviews,
 		})
 	}

@@ -68,7 +68,7 @@ func TestFromSpecIsCanonical(t *testing.T) {
 	spec := v1alpha2.ApprovalPolicySpec{
 		Namespaces: []string{"b", "a"}, ValidFor: metav1.Duration{Duration: time.Hour},
 		Rules: []v1alpha2.ApprovalRule{
-			{Name: "sec", RequiredApprovals: 2, Users: []string{"c", "", "a", "c"}, Groups: []string{}, CanVeto: true},
+			{Name: "sec", RequiredApprovals: 2, Users: []string{"c", "", "a", "c"}, Groups: []string{}, CanVeto: new(true)},
 			{Name: "qa", RequiredApprovals: 1, Groups: []string{"y", "x"}},
 		},
 		People:              []v1alpha2.Person{{Name: "z", Users: []string{"z2", "z1"}}, {Name: "a", Users: []string{"a1"}}},

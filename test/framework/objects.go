@@ -125,7 +125,7 @@ func NewPolicy(namespace string) *v1alpha2.ApprovalPolicy {
 			Namespaces: []string{namespace},
 			Rules: []v1alpha2.ApprovalRule{
 				{Name: "qa", RequiredApprovals: 1, Groups: []string{"qa"}},
-				{Name: "security", RequiredApprovals: 1, Groups: []string{"security"}, CanVeto: true},
+				{Name: "security", RequiredApprovals: 1, Groups: []string{"security"}, CanVeto: new(true)},
 			},
 		},
 	}

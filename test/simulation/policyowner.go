@@ -76,7 +76,7 @@ func (s *sim) vary(spec *v1alpha2.ApprovalPolicySpec) {
 	default:
 		spec.Rules = spec.Rules[:1]
 		if s.rng.IntN(3) > 0 {
-			spec.Rules = append(spec.Rules, v1alpha2.ApprovalRule{Name: "security", RequiredApprovals: 1, Groups: []string{"security"}, CanVeto: true})
+			spec.Rules = append(spec.Rules, v1alpha2.ApprovalRule{Name: "security", RequiredApprovals: 1, Groups: []string{"security"}, CanVeto: new(true)})
 		}
 	}
 }
@@ -128,7 +128,7 @@ func (s *sim) extraPolicy() {
 	}
 	p := s.basePolicy()
 	p.Name = k.Name
-	p.Spec.Rules = []v1alpha2.ApprovalRule{{Name: "lead", RequiredApprovals: 1, Users: []string{"carol", "erin"}, CanVeto: true}}
+	p.Spec.Rules = []v1alpha2.ApprovalRule{{Name: "lead", RequiredApprovals: 1, Users: []string{"carol", "erin"}, CanVeto: new(true)}}
 	s.varyAdoptions(&p.Spec)
 	switch s.rng.IntN(3) {
 	case 0:

@@ -157,7 +157,7 @@ func (q question) veto() string {
 			return v.user + ", an author, rejects it"
 		}
 		for _, rule := range q.rules() {
-			if rule.CanVeto && admits(rule.ApprovalRule, v.user) {
+			if rule.CanVeto != nil && *rule.CanVeto && admits(rule.ApprovalRule, v.user) {
 				return v.user + " rejects it"
 			}
 		}

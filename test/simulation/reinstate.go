@@ -109,7 +109,7 @@ func (s *sim) reinstateAtEnd(image string) {
 	rng, digest := s.parts.undo.rng, s.release().Status.RolledBack.Digest
 	s.sickAt[image] = time.Time{}
 	inStorage(s, policyKey("production"), func(p *v1alpha2.ApprovalPolicy) {
-		p.Spec.ChangeFreeze, p.Spec.Rules[0].CanVeto = &v1alpha2.ChangeFreeze{Reason: "an incident"}, true
+		p.Spec.ChangeFreeze, p.Spec.Rules[0].CanVeto = &v1alpha2.ChangeFreeze{Reason: "an incident"}, new(true)
 	})
 	refused := func(why string) {
 		s.forceReinstatement()

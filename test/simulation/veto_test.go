@@ -34,7 +34,7 @@ func vetoRunningCandidate(t *testing.T, seed uint64) (wasRunning bool) {
 	if rel.Status.Phase != v1alpha2.PhaseAwaitingApproval || len(s.oracle.podsIn(rel.Status.Candidate.Color)) == 0 {
 		return false
 	}
-	inStorage(s, policyKey("production"), func(p *v1alpha2.ApprovalPolicy) { p.Spec.Rules[0].CanVeto = true })
+	inStorage(s, policyKey("production"), func(p *v1alpha2.ApprovalPolicy) { p.Spec.Rules[0].CanVeto = new(true) })
 	suffix, _ := s.suffixOf(rel, erin)
 	s.cast(erin, suffix, v1alpha2.RejectPrefix+onOffer(rel))
 	s.wait(2 * endWithin)

@@ -81,7 +81,7 @@ var sharedCluster = framework.Share(func(t framework.T) *testCluster {
 	// Each chart has a policy of its own. This one is for the seeds.
 	policy := framework.NewPolicy("differential")
 	policy.Spec.Namespaces = []string{"shop-*"}
-	policy.Spec.Rules = []v1alpha2.ApprovalRule{{Name: "one", RequiredApprovals: 1, Groups: []string{"qa", "security"}, CanVeto: true}}
+	policy.Spec.Rules = []v1alpha2.ApprovalRule{{Name: "one", RequiredApprovals: 1, Groups: []string{"qa", "security"}, CanVeto: new(true)}}
 	c.Create(t, policy)
 	c.GrantEverywhere(t, "countersign-release-approver", "developers", "qa", "security")
 	return c

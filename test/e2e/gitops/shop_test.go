@@ -95,7 +95,7 @@ func (p *platform) newShop(t *testing.T, syncedBy tool, namespace string) *shop 
 	s.App = p.App(t, namespace, "shop")
 
 	policy := framework.NewPolicy(namespace)
-	policy.Spec.Rules = []v1alpha2.ApprovalRule{{Name: "team", RequiredApprovals: 1, Groups: []string{"qa", "security"}, CanVeto: true}}
+	policy.Spec.Rules = []v1alpha2.ApprovalRule{{Name: "team", RequiredApprovals: 1, Groups: []string{"qa", "security"}, CanVeto: new(true)}}
 	s.Apply(t, framework.Admin, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: namespace}}, policy)
 	s.AwaitGoverned(t)
 
