@@ -808,6 +808,8 @@ type CandidateStatus struct {
 	// startedWorkloads lists the new in-place workloads that run before the switch. Unset while the gate is closed.
 	StartedWorkloads []string `json:"startedWorkloads,omitempty" status:"internal"`
 
+	// changesOnlySecrets is true if the candidate differs from the active revision only in the values of Secrets.
+	ChangesOnlySecrets bool `json:"changesOnlySecrets,omitempty" status:"internal"`
 	// vetoTime is when the operator saw a veto of the candidate. Unset without one.
 	VetoTime *metav1.Time `json:"vetoTime,omitempty" status:"internal"`
 	// halted says why the candidate has stopped. Unset otherwise.

@@ -163,6 +163,7 @@ func Advance(
 	c.pinAttestedImages()
 	c.updateProvenance()
 	c.excuseAdoptedWorkloads()
+	c.noteIfOnlySecretsChange()
 	c.stopIfVetoed()
 	c.noteReservations()
 	c.noteStrandedServices()
