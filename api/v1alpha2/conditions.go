@@ -293,6 +293,13 @@ const (
 	// Next: change the fields that the message names. The operator starts no Pods of this revision.
 	// Run: kubectl edit release RELEASE -n NAMESPACE
 	ReasonRequirementNotMet = "RequirementNotMet"
+	// ReasonStrategyRequired: a workload has no strategy, and blue/green could lose its data or fail to start. It has a ReadWriteOnce
+	// volume, looks like a data store, or finds its peers through a Service with publishNotReadyAddresses.
+	//
+	// On: Approved=False, Ready=False, Released=False, Stalled=True.
+	// Next: set the strategy InPlace in the Release, or BlueGreen if two versions can run together. Break-glass still works.
+	// Run: kubectl edit release RELEASE -n NAMESPACE
+	ReasonStrategyRequired = "StrategyRequired"
 	// ReasonProgressDeadlineExceeded: the candidate did not become ready and pass its checks in
 	// time.
 	//

@@ -774,6 +774,13 @@ type CandidateStatus struct {
 	// approval), Preview (spec.previewReplicas) or Full (the replicas of each workload). Unset until the
 	// operator prepares the candidate.
 	Size CandidateSize `json:"size,omitempty" status:"internal"`
+	// startHazard says how its Pods may change data when they start, such as "init container migrate". They then start after the
+	// approval. Unset if they may start earlier.
+	StartHazard string `json:"startHazard,omitempty" status:"internal"`
+	// needsStrategy is true while blue/green is unsafe for a workload that has no explicit strategy.
+	NeedsStrategy bool `json:"needsStrategy,omitempty" status:"internal"`
+	// hasRun is true once the operator has started a Pod or a Job with the code of this revision.
+	HasRun bool `json:"hasRun,omitempty" status:"internal"`
 	// keepsFullSize is true if the candidate was scaled up after its approval. It then does not return to the
 	// size Preview.
 	KeepsFullSize bool `json:"keepsFullSize,omitempty" status:"internal"`

@@ -65,6 +65,8 @@ type ReleaseList struct {
 // +kubebuilder:validation:XValidation:rule="has(self.services) || !has(self.workloads) || self.workloads.all(w, w.?kind.orValue('Deployment') == 'CronJob' || w.?strategy.orValue('BlueGreen') == 'InPlace')",message="a blue/green workload needs a Service: list it in spec.services, or give the workload the strategy InPlace"
 // +kubebuilder:validation:XValidation:rule="!has(self.workloads) || self.workloads.exists(w, !w.?optional.orValue(false))",message="all workloads are optional: remove optional from the workload that the application always has"
 // +kubebuilder:validation:XValidation:rule="has(self.services) || !has(self.checks)",message="checks test the Pods behind a Service: set spec.services, or remove spec.checks and give the workloads a readinessProbe"
+// +kubebuilder:validation:XValidation:rule="!has(self.workloads) || !has(self.strategy) && !has(self.startBeforeApproval)",message="spec.strategy and spec.startBeforeApproval are for spec.template: move them to the entry in spec.workloads"
+// +kubebuilder:validation:XValidation:rule="has(self.services) || self.?strategy.orValue('InPlace') != 'BlueGreen'",message="a blue/green workload needs a Service: list it in spec.services, or remove spec.strategy"
 type ReleaseSpec struct {
 	// replicas is the number of Pods of spec.template, or of the first blue/green workload, or else of
 	// the first Deployment. An HPA can set it through the scale subresource. Changes need no approval.
@@ -95,10 +97,9 @@ type ReleaseSpec struct {
 	// +kubebuilder:validation:MaxItems=80
 	Workloads []WorkloadRef `json:"workloads,omitempty"`
 
-	// template is the short form for one workload, which is named after the Release. It is blue/green, or in-place if
-	// there are no Services. It has the fields of a Deployment's Pod template. To list them, run kubectl explain
-	// deployment.spec.template. The webhook rejects unknown fields. The labels and annotations countersign.dev/* are
-	// reserved for the operator. If unset, set workloads.
+	// template is the short form for one workload, which is named after the Release. It has the fields of a Deployment's
+	// Pod template. To list them, run kubectl explain deployment.spec.template. The webhook rejects unknown fields. The labels and
+	// annotations countersign.dev/* are reserved for the operator. If unset, set workloads.
 	// +optional
 	// +kubebuilder:validation:Schemaless
 	// +kubebuilder:pruning:PreserveUnknownFields
@@ -106,6 +107,15 @@ type ReleaseSpec struct {
 	Template corev1.PodTemplateSpec `json:"template,omitzero"`
 	// TemplateError says why the stored template is not a Pod template. Template is then empty.
 	TemplateError string `json:"-"`
+
+	// strategy is workloads[].strategy for spec.template. Defaults to BlueGreen, or to InPlace if there are no Services.
+	// +optional
+	// +kubebuilder:validation:Enum=BlueGreen;InPlace
+	Strategy Strategy `json:"strategy,omitempty"`
+
+	// startBeforeApproval is workloads[].startBeforeApproval for spec.template. Defaults to false.
+	// +optional
+	StartBeforeApproval bool `json:"startBeforeApproval,omitempty"`
 
 	// services lists the Services that route traffic to the active revision. Each one reaches the
 	// workload that its selector matches. They must be in the Release's namespace, and cannot belong
@@ -131,6 +141,17 @@ type ReleaseSpec struct {
 	// +listMapKey=name
 	// +kubebuilder:validation:MaxItems=8
 	PrePromotionJobs []PrePromotionJob `json:"prePromotionJobs,omitempty"`
+
+	// immediateHooks names the pre-upgrade and PreSync hook Jobs that run as soon as the deployment tool creates them, before the
+	// approval. An example is a backup. A name can end with a wildcard, as in shop-backup-*. The webhook denies such a hook unless this
+	// list or a jobRef names it. The list applies immediately, and approvers see its changes. It never overrides a policy.
+	// Defaults to none.
+	// +optional
+	// +listType=set
+	// +kubebuilder:validation:MaxItems=16
+	// +kubebuilder:validation:items:MaxLength=63
+	// +kubebuilder:validation:items:Pattern=`^[a-z0-9][-.a-z0-9]*\*?$`
+	ImmediateHooks []string `json:"immediateHooks,omitempty"`
 
 	// config defines how approvals cover the ConfigMaps and Secrets that a Pod template refers to.
 	// By default, the operator snapshots them all, and approvals cover their data.
@@ -180,9 +201,9 @@ type ReleaseSpec struct {
 
 	// keepPreviousPods keeps the Pods of the previous revision after a promotion. By default, the
 	// operator replaces them one at a time, a minute after the switch, so that clients with open
-	// connections move to the new revision. That runs the init containers of the previous revision
-	// again. Set it if those must not run after a promotion. After an irreversible revision, the
-	// default is to terminate them without replacement. Defaults to false.
+	// connections move to the new revision. It never replaces Pods with an init container that is no
+	// sidecar, because that would run again. After an irreversible revision, the default is to
+	// terminate all of them without replacement. Defaults to false.
 	// +optional
 	KeepPreviousPods bool `json:"keepPreviousPods,omitempty"`
 
@@ -249,11 +270,18 @@ type WorkloadRef struct {
 	Kind string `json:"kind,omitempty"`
 
 	// strategy is how a new revision replaces the Pods. BlueGreen starts and tests the new Pods beside the active ones, and
-	// then switches the Services. InPlace updates the workload after the promotion, with its own update strategy. Defaults to
-	// BlueGreen for a Deployment. A CronJob is always InPlace.
+	// then switches the Services. InPlace updates the workload after the promotion, with its own update strategy. A CronJob is
+	// always InPlace. Defaults to BlueGreen for a Deployment. There is no default if blue/green could lose data or fail to start:
+	// with a ReadWriteOnce volume, a data store, or a Service with publishNotReadyAddresses. The candidate then waits for this field.
 	// +optional
 	// +kubebuilder:validation:Enum=BlueGreen;InPlace
 	Strategy Strategy `json:"strategy,omitempty"`
+
+	// startBeforeApproval lets the blue/green Pods of a candidate start before the approval, although they may change data: they have an
+	// init container that is no sidecar, or a writable PersistentVolumeClaim. Without it, such a workload makes the whole candidate start
+	// after the approval. It never overrides a policy or previewReplicas 0. Changes need approval. Defaults to false.
+	// +optional
+	StartBeforeApproval bool `json:"startBeforeApproval,omitempty"`
 
 	// optional allows the object to be absent, for example because a chart value disables it. Its Services, checks and
 	// pre-promotion commands are then optional too. Creating or deleting the object creates a candidate. Defaults to false.

@@ -35,6 +35,10 @@ type WorkloadSpec struct {
 	// Name is unique within a valid Release. It is that of the source, unless a CronJob shares its name with a Deployment.
 	Name     string
 	Strategy Strategy
+	// HasDefaultStrategy is true if the Release does not state the Strategy.
+	HasDefaultStrategy bool
+	// StartBeforeApproval is true if the team allows the Pods of a candidate to start early, although they may change data.
+	StartBeforeApproval bool
 	// Source is the name of the team's Deployment or CronJob. It is empty for spec.template.
 	Source string
 	// Field is the path of the declaration, such as spec.workloads[name=mail].
@@ -66,11 +70,7 @@ func (r *Release) Workloads() []WorkloadSpec {
 		workloads = append(workloads, r.Spec.declare(ref))
 	}
 	if len(workloads) == 0 {
-		inline := WorkloadSpec{Kind: Deployment, Name: r.Name, Strategy: BlueGreen, Field: "spec"}
-		if len(r.Spec.Services) == 0 {
-			inline.Strategy = InPlace
-		}
-		workloads = append(workloads, inline)
+		workloads = append(workloads, r.declareTemplate())
 	}
 	slices.SortStableFunc(workloads, func(a, b WorkloadSpec) int {
 		return cmp.Or(cmp.Compare(a.rank(), b.rank()), cmp.Compare(a.optionalRank(), b.optionalRank()))
@@ -85,8 +85,28 @@ func (r *Release) Workloads() []WorkloadSpec {
 		if workload.Strategy == BlueGreen || workload.Source == "" {
 			workload.MinReadySeconds = r.Spec.MinReadySeconds
 		}
+		if workload.Strategy != BlueGreen {
+			workload.StartBeforeApproval = false
+		}
 	}
 	return workloads
+}
+
+// declareTemplate applies the defaults to spec.template.
+func (r *Release) declareTemplate() WorkloadSpec {
+	byDefault := BlueGreen
+	if len(r.Spec.Services) == 0 {
+		byDefault = InPlace
+	}
+	return WorkloadSpec{
+		Kind:     Deployment,
+		Name:     r.Name,
+		Strategy: cmp.Or(r.Spec.Strategy, byDefault),
+		Field:    "spec",
+
+		HasDefaultStrategy:  r.Spec.Strategy == "",
+		StartBeforeApproval: r.Spec.StartBeforeApproval,
+	}
 }
 
 // declare applies the defaults to an entry of spec.workloads.
@@ -100,6 +120,9 @@ func (s *ReleaseSpec) declare(ref WorkloadRef) WorkloadSpec {
 		Optional: ref.Optional,
 		Replicas: ref.Replicas,
 		Suspend:  ref.Suspend,
+
+		HasDefaultStrategy:  ref.Strategy == "",
+		StartBeforeApproval: ref.StartBeforeApproval,
 	}
 	if !ref.isCronJob() {
 		return workload
@@ -151,6 +174,8 @@ type Workload struct {
 	Strategy Strategy   `json:"releaseStrategy,omitempty"`
 	Source   string     `json:"source,omitempty"`
 	Optional bool       `json:"optional,omitempty"`
+	// StartBeforeApproval is as in WorkloadSpec.
+	StartBeforeApproval bool `json:"startBeforeApproval,omitempty"`
 
 	// Template, UpdateStrategy and MinReadySeconds are the content of a Deployment, under the JSON names of its spec.
 	Template        corev1.PodTemplateSpec    `json:"template,omitzero"`

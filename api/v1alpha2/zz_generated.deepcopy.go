@@ -371,6 +371,11 @@ func (in *ApprovalRule) DeepCopyInto(out *ApprovalRule) {
 		*out = make([]string, len(*in))
 		copy(*out, *in)
 	}
+	if in.CanVeto != nil {
+		in, out := &in.CanVeto, &out.CanVeto
+		*out = new(bool)
+		**out = **in
+	}
 	if in.CodeReviews != nil {
 		in, out := &in.CodeReviews, &out.CodeReviews
 		*out = new(CodeReviewers)
@@ -2140,6 +2145,11 @@ func (in *ReleaseSpec) DeepCopyInto(out *ReleaseSpec) {
 		for i := range *in {
 			(*in)[i].DeepCopyInto(&(*out)[i])
 		}
+	}
+	if in.ImmediateHooks != nil {
+		in, out := &in.ImmediateHooks, &out.ImmediateHooks
+		*out = make([]string, len(*in))
+		copy(*out, *in)
 	}
 	if in.Config != nil {
 		in, out := &in.Config, &out.Config

@@ -105,13 +105,16 @@ spec:
   - name: workloads
     expression: >-
       [dyn(object), dyn(oldObject)].map(o, o == null ? [] :
-      o.spec.?workloads.orValue([]).map(w, [w.?name, w.?kind, w.?strategy, w.?optional]))
+      o.spec.?workloads.orValue([]).map(w, [w.?name, w.?kind, w.?strategy, w.?optional, w.?startBeforeApproval]))
   # Every field of the spec except replicas, previewReplicas,
   # abortScaleDownDelaySeconds and paused.
   - name: revisionChanged
     expression: >-
       oldObject == null
       || object.spec.?template != oldObject.spec.?template
+      || object.spec.?strategy != oldObject.spec.?strategy
+      || object.spec.?startBeforeApproval != oldObject.spec.?startBeforeApproval
+      || object.spec.?immediateHooks != oldObject.spec.?immediateHooks
       || object.spec.?services != oldObject.spec.?services
       || object.spec.?revisionServices != oldObject.spec.?revisionServices
       || object.spec.?config != oldObject.spec.?config

@@ -343,8 +343,10 @@ spec:
                       type: string
                     canVeto:
                       description: |-
-                        canVeto allows this rule's approvers to veto a candidate. Their rejection blocks it until
-                        they withdraw it. Defaults to false.
+                        canVeto defines what a rejection by one of this rule's approvers does. If unset, it blocks
+                        the candidate until they withdraw it, but never urgent work: break-glass, a reinstatement,
+                        or a candidate that changes only the values of Secrets. With true, it also blocks these.
+                        With false, it only warns the other approvers.
                       type: boolean
                     codeReviews:
                       description: |-

@@ -1340,6 +1340,19 @@ spec:
                     - name
                     x-kubernetes-list-type: map
                 type: object
+              immediateHooks:
+                description: |-
+                  immediateHooks names the pre-upgrade and PreSync hook Jobs that run as soon as the deployment tool creates them, before the
+                  approval. An example is a backup. A name can end with a wildcard, as in shop-backup-*. The webhook denies such a hook unless this
+                  list or a jobRef names it. The list applies immediately, and approvers see its changes. It never overrides a policy.
+                  Defaults to none.
+                items:
+                  maxLength: 63
+                  pattern: ^[a-z0-9][-.a-z0-9]*\*?$
+                  type: string
+                maxItems: 16
+                type: array
+                x-kubernetes-list-type: set
               irreversible:
                 description: |-
                   irreversible marks a revision that is unsafe to roll back, for example because it migrates a
@@ -1351,9 +1364,9 @@ spec:
                 description: |-
                   keepPreviousPods keeps the Pods of the previous revision after a promotion. By default, the
                   operator replaces them one at a time, a minute after the switch, so that clients with open
-                  connections move to the new revision. That runs the init containers of the previous revision
-                  again. Set it if those must not run after a promotion. After an irreversible revision, the
-                  default is to terminate them without replacement. Defaults to false.
+                  connections move to the new revision. It never replaces Pods with an init container that is no
+                  sidecar, because that would run again. After an irreversible revision, the default is to
+                  terminate all of them without replacement. Defaults to false.
                 type: boolean
               minReadySeconds:
                 description: |-
@@ -1635,12 +1648,22 @@ spec:
                 x-kubernetes-list-map-keys:
                 - name
                 x-kubernetes-list-type: map
+              startBeforeApproval:
+                description: startBeforeApproval is workloads[].startBeforeApproval
+                  for spec.template. Defaults to false.
+                type: boolean
+              strategy:
+                description: strategy is workloads[].strategy for spec.template. Defaults
+                  to BlueGreen, or to InPlace if there are no Services.
+                enum:
+                - BlueGreen
+                - InPlace
+                type: string
               template:
                 description: |-
-                  template is the short form for one workload, which is named after the Release. It is blue/green, or in-place if
-                  there are no Services. It has the fields of a Deployment's Pod template. To list them, run kubectl explain
-                  deployment.spec.template. The webhook rejects unknown fields. The labels and annotations countersign.dev/* are
-                  reserved for the operator. If unset, set workloads.
+                  template is the short form for one workload, which is named after the Release. It has the fields of a Deployment's
+                  Pod template. To list them, run kubectl explain deployment.spec.template. The webhook rejects unknown fields. The labels and
+                  annotations countersign.dev/* are reserved for the operator. If unset, set workloads.
                 type: object
                 x-kubernetes-preserve-unknown-fields: true
               workloads:
@@ -1680,11 +1703,18 @@ spec:
                       maximum: 10000
                       minimum: 0
                       type: integer
+                    startBeforeApproval:
+                      description: |-
+                        startBeforeApproval lets the blue/green Pods of a candidate start before the approval, although they may change data: they have an
+                        init container that is no sidecar, or a writable PersistentVolumeClaim. Without it, such a workload makes the whole candidate start
+                        after the approval. It never overrides a policy or previewReplicas 0. Changes need approval. Defaults to false.
+                      type: boolean
                     strategy:
                       description: |-
                         strategy is how a new revision replaces the Pods. BlueGreen starts and tests the new Pods beside the active ones, and
-                        then switches the Services. InPlace updates the workload after the promotion, with its own update strategy. Defaults to
-                        BlueGreen for a Deployment. A CronJob is always InPlace.
+                        then switches the Services. InPlace updates the workload after the promotion, with its own update strategy. A CronJob is
+                        always InPlace. Defaults to BlueGreen for a Deployment. There is no default if blue/green could lose data or fail to start:
+                        with a ReadWriteOnce volume, a data store, or a Service with publishNotReadyAddresses. The candidate then waits for this field.
                       enum:
                       - BlueGreen
                       - InPlace
@@ -1737,6 +1767,12 @@ spec:
             - message: 'checks test the Pods behind a Service: set spec.services,
                 or remove spec.checks and give the workloads a readinessProbe'
               rule: has(self.services) || !has(self.checks)
+            - message: 'spec.strategy and spec.startBeforeApproval are for spec.template:
+                move them to the entry in spec.workloads'
+              rule: '!has(self.workloads) || !has(self.strategy) && !has(self.startBeforeApproval)'
+            - message: 'a blue/green workload needs a Service: list it in spec.services,
+                or remove spec.strategy'
+              rule: has(self.services) || self.?strategy.orValue('InPlace') != 'BlueGreen'
           status:
             default:
               observedGeneration: -1
