@@ -150,6 +150,7 @@ func updating(t testing.TB, by authenticationv1.UserInfo, was, now *v1alpha2.Rel
 	req := creating(t, by, now)
 	req.Operation = admissionv1.Update
 	req.OldObject = runtime.RawExtension{Raw: encoded(t, was)}
+	req.Options.Raw = []byte(`{"fieldManager":"kubectl-annotate"}`)
 	return req
 }
 

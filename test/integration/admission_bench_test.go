@@ -4,6 +4,7 @@
 package integration
 
 import (
+	"bytes"
 	"encoding/json"
 	"slices"
 	"strings"
@@ -75,7 +76,11 @@ func (s *shop) compare(b *testing.B, who string, patch func(int) map[string]any)
 func timePatch(b *testing.B, client dynamic.ResourceInterface, patch []byte) time.Duration {
 	b.Helper()
 	start := time.Now()
-	_, err := client.Patch(framework.Context(), shopName, types.MergePatchType, patch, metav1.PatchOptions{DryRun: dryRun})
+	options := metav1.PatchOptions{DryRun: dryRun}
+	if bytes.Contains(patch, []byte(v1alpha2.VotePrefix)) {
+		options.FieldManager = "kubectl-annotate"
+	}
+	_, err := client.Patch(framework.Context(), shopName, types.MergePatchType, patch, options)
 	if err != nil {
 		b.Fatal(err)
 	}

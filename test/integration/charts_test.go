@@ -214,7 +214,8 @@ func TestAReleaseWithTheLongestNameIsPromoted(t *testing.T) {
 	digest, _, _ := unstructured.NestedString(o.Object, "status", "candidate", "digest")
 	for _, who := range []string{"alice", "bob"} {
 		patch := fmt.Appendf(nil, `{"metadata":{"annotations":{%q:%q}}}`, v1alpha2.VotePrefix+who, digest)
-		if _, err := s.people[who].of(o).Patch(framework.Context(), name, types.MergePatchType, patch, metav1.PatchOptions{}); err != nil {
+		options := metav1.PatchOptions{FieldManager: "kubectl-annotate"}
+		if _, err := s.people[who].of(o).Patch(framework.Context(), name, types.MergePatchType, patch, options); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -130,7 +130,8 @@ func TestCodeReviews(t *testing.T) {
 		merge(t)
 		waits(t, "an earlier candidate was vetoed")
 		withdrawal := fmt.Appendf(nil, `{"metadata":{"annotations":{%q:null}}}`, v1alpha2.VotePrefix+"alice")
-		if _, err := r.people["alice"].resource("releases", r.Namespace).Patch(framework.Context(), shopName, types.MergePatchType, withdrawal, metav1.PatchOptions{}); err != nil {
+		if _, err := r.people["alice"].resource("releases", r.Namespace).Patch(framework.Context(), shopName, types.MergePatchType, withdrawal,
+			metav1.PatchOptions{FieldManager: "kubectl-annotate"}); err != nil {
 			t.Fatal(err)
 		}
 		promoted(t)

@@ -127,7 +127,7 @@ func TestApprovingWithKubectlAlone(t *testing.T) {
 
 	s.says(t, "dev", review.ToApprove, false, "You changed this release")
 	s.says(t, "alice", `kubectl patch release shop --type=merge -p '{"metadata":{"annotations":{"countersign.dev/approve":"`+digest+`"}}}'`, false,
-		"only with the command annotate")
+		"A manifest or a patch must not act in the name of the user", syntax)
 
 	const receiptOfAlice = "receipts.approvals.countersign.dev/alice"
 	s.says(t, "alice", review.ToApprove+" countersign.dev/comment=CHG-1", true)

@@ -136,6 +136,10 @@ func (s *sim) admitRelease(u user, before, after *v1alpha2.Release) (client.Obje
 	}
 	req := admissionRequest(s, u, before, after)
 	req.UID = types.UID(fmt.Sprintf("request-%d", s.requests))
+	req.Options.Raw = []byte(`{"fieldManager":"kubectl-annotate"}`)
+	if u.name == argocd.name {
+		req.Options.Raw = []byte(`{"fieldManager":"argocd-controller"}`)
+	}
 	response := s.handler.Handle(context.Background(), req)
 	if !response.Allowed {
 		return nil, apierrors.NewForbidden(kindRelease.resource(), releaseName, fmt.Errorf("%s", response.Result.Message))
