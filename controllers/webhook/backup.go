@@ -13,7 +13,6 @@ import (
 	"strings"
 
 	authorizationv1 "k8s.io/api/authorization/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/webhook/admission"
 
@@ -163,10 +162,6 @@ func (w *Webhook) restoreRelease(ctx context.Context, r *request) error {
 	return w.signAuthors(ctx, r, specHash, authors)
 }
 
-// confirmers are the field managers of kubectl annotate and of the plugin. No manifest can confirm a restore, even if an
-// administrator applies it, or a pipeline with an administrator's certificate.
-var confirmers = []string{"kubectl-annotate", "kubectl-countersign"}
-
 // confirmRestore signs the confirmation that a revision comes from a backup. It also covers the authors in the backup.
 func (w *Webhook) confirmRestore(ctx context.Context, r *request) error {
 	value, has := r.new.Annotations[v1alpha2.RestoreAnnotation]
@@ -219,18 +214,9 @@ func (w *Webhook) checkConfirmation(ctx context.Context, r *request, value strin
 	case value != pending.Digest:
 		return deny("Digest", "You named %s, which is not the restored revision.\n"+
 			"Check the revision first: %s", wording.ShortDigest(value), command)
-	case !isTrusted && !isSentByHand(r.req):
+	case !isTrusted && !isDeliberate(r.req): // even if an administrator applies it, or a pipeline with their certificate
 		return deny("Restorer", "A manifest cannot confirm a restore.\n"+
 			"Remove the annotation %s from it, and run: %s", v1alpha2.RestoreAnnotation, command)
 	}
 	return nil
-}
-
-// isSentByHand reports whether a request comes from kubectl annotate or from the plugin.
-func isSentByHand(req admission.Request) bool {
-	var options metav1.UpdateOptions
-	if err := json.Unmarshal(req.Options.Raw, &options); err != nil {
-		return false
-	}
-	return slices.Contains(confirmers, options.FieldManager)
 }

@@ -30,7 +30,7 @@ func isApply(req admission.Request) bool {
 	return slices.Contains(applyingManagers, fieldManagerOf(req))
 }
 
-// isAnnotate reports whether kubectl annotate sends a request.
+// isAnnotate reports whether kubectl annotate sends a request. It is for hints about that command. See also isDeliberate.
 func isAnnotate(req admission.Request) bool { return fieldManagerOf(req) == "kubectl-annotate" }
 
 // isHelm reports whether the Helm command sends a request. Flux has another field manager.

@@ -56,15 +56,13 @@ func expandShorthand(_ context.Context, r *request) error {
 	return err
 }
 
-// checkShorthands denies shorthands in a manifest, which would vote for the user who applies it. A user who gives their own
-// tool the field manager of kubectl annotate can only vote as themselves.
+// checkShorthands allows one statement in a request, and none in a new Release.
 func (r *request) checkShorthands(keys []string) error {
 	isVote := keys[0] == v1alpha2.ApproveAnnotation || keys[0] == v1alpha2.RejectAnnotation
 	hasComment := slices.Contains(keys, v1alpha2.CommentAnnotation)
 	switch {
-	case r.isCreate() || !isAnnotate(r.req):
-		return deny("InManifest", "You can set %s only with the command annotate.\n"+
-			"A manifest or a patch must not act in the name of the user who applies it, so remove the annotation from it.", keys[0])
+	case !isDeliberate(r.req):
+		return r.denyInManifest(keys[0])
 	case len(keys) == 1 && !hasComment, len(keys) == 2 && isVote && hasComment:
 		return nil
 	case hasComment:
@@ -136,7 +134,7 @@ func (r *request) expandStatement(k receipt.Kind, value string) error {
 // another one changed the Release. The shorthand is gone by then, and a repeated vote differs only by its receipt.
 // See https://kubernetes.io/docs/reference/access-authn-authz/extensible-admission-controllers/#reinvocation-policy
 func recognizeSignedVote(_ context.Context, r *request) error {
-	if r.isCreate() || !isAnnotate(r.req) {
+	if r.isCreate() || !isDeliberate(r.req) {
 		return nil
 	}
 	suffix, owns := receipt.Vote.SuffixOf(r.old, r.user)

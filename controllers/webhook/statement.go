@@ -27,12 +27,15 @@ type statementKind struct {
 	admit func(context.Context, *request, *receipt.Statement) error
 }
 
-const reviewSyntax = "'ID;VERDICT;COMMENT'"
+const (
+	breakGlassSyntax = "'DIGEST;TICKET;REASON'"
+	reviewSyntax     = "'ID;VERDICT;COMMENT'"
+)
 
 func (w *Webhook) statementKinds() []statementKind {
 	return []statementKind{
 		{receipt.Vote, "vote", v1alpha2.ApproveAnnotation, "DIGEST", w.admitVote},
-		{receipt.BreakGlass, "use break-glass", v1alpha2.BreakGlassAnnotation, "'DIGEST;TICKET;REASON'", w.admitBreakGlass},
+		{receipt.BreakGlass, "use break-glass", v1alpha2.BreakGlassAnnotation, breakGlassSyntax, w.admitBreakGlass},
 		{receipt.BreakGlassReview, "review a break-glass", v1alpha2.ReviewAnnotation, reviewSyntax, w.admitReview},
 	}
 }
@@ -76,9 +79,8 @@ func (w *Webhook) signStatement(ctx context.Context, r *request) error {
 // keepStatements restores the statements that the user cannot remove. It returns the suffixes under which
 // the user makes or withdraws one.
 //
-// Only the owner can withdraw a statement, and not together with a change of the spec. Otherwise a GitOps
-// sync would withdraw votes, because they are not in Git. Any user can remove a statement without a
-// signature, because it never counts.
+// Only the owner can withdraw a statement, and not together with a change of the spec. Any user can remove a statement
+// without a signature, because it never counts.
 //
 // For example, alice and bob have voted, and a request by alice removes both votes. keepStatements restores the vote of
 // bob, and returns the suffix of alice. If the request also changes the spec, it restores both votes, and returns no suffix.

@@ -263,6 +263,7 @@ func (w *Webhook) stepsFor(ctx context.Context, r *request) ([]reviewStep, error
 	}
 	return []reviewStep{
 		// Which statement does the user make?
+		w.requireDeliberateAct,
 		expandShorthand,
 		recognizeSignedVote,
 

@@ -320,8 +320,8 @@ rules:
     defense: controllers/signingkey
   - id: sec/1014
     attacker: author
-    attack: puts the annotation countersign.dev/approve into a manifest or a Release, so that the next person who writes it approves
-    outcome: the webhook accepts it only from kubectl annotate, and a policy denies a Release that would store it
+    attack: puts a vote or another personal statement into a manifest, or leaves it out, so that the person who applies it makes or withdraws it
+    outcome: the webhook accepts both only from kubectl annotate, the plugin and the web UI
     defense: controllers/webhook
 
 - rule: Only the approver can withdraw their approval or rejection, and a veto cannot be suppressed.

@@ -25,7 +25,8 @@ import (
 )
 
 // fieldManager owns the fields that the plugin writes. It begins with kubectl, so that
-// GitOps tools that revert manual changes treat them like those of kubectl.
+// GitOps tools that revert manual changes treat them like those of kubectl. The webhook accepts
+// personal statements only from this name and from kubectl annotate.
 const fieldManager = "kubectl-countersign"
 
 // writeVote writes a vote and its comment. value is a digest, with RejectPrefix for a rejection.
