@@ -48,7 +48,7 @@ func prod() *v1alpha2.ApprovalPolicy {
 	return &v1alpha2.ApprovalPolicy{ObjectMeta: metav1.ObjectMeta{Name: "prod"}, Spec: v1alpha2.ApprovalPolicySpec{
 		Namespaces: []string{"shop*"},
 		Rules: []v1alpha2.ApprovalRule{
-			{Name: "qa", RequiredApprovals: 1, Groups: []string{"oidc:qa"}},
+			{Name: "qa", RequiredApprovals: 1, Groups: []string{"oidc:qa"}, CanVeto: new(false)},
 			{Name: "security", RequiredApprovals: 1, Users: []string{carol}, CanVeto: new(true)},
 		},
 		ValidFor: metav1.Duration{Duration: 24 * time.Hour},

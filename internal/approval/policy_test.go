@@ -80,7 +80,7 @@ func TestFromSpecIsCanonical(t *testing.T) {
 	want := approval.Policy{
 		Name: "prod", ValidFor: time.Hour,
 		Rules: []approval.Rule{
-			{Name: "qa", RequiredApprovals: 1, Groups: []string{"x", "y"}},
+			{Name: "qa", RequiredApprovals: 1, Groups: []string{"x", "y"}, CanVeto: true, VetoByDefault: true},
 			{Name: "sec", RequiredApprovals: 2, Users: []string{"a", "c"}, CanVeto: true},
 		},
 		Persons:        []approval.Person{{Name: "a", Users: []string{"a1"}}, {Name: "z", Users: []string{"z1", "z2"}}},

@@ -117,7 +117,7 @@ func NewService(namespace, name string) *corev1.Service {
 }
 
 // NewPolicy returns an ApprovalPolicy with the name of the namespace that it covers. It requires one approval from group qa,
-// and one from group security, which can also veto.
+// and one from group security, whose veto also blocks break-glass.
 func NewPolicy(namespace string) *v1alpha2.ApprovalPolicy {
 	return &v1alpha2.ApprovalPolicy{
 		ObjectMeta: metav1.ObjectMeta{Name: namespace},

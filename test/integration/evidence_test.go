@@ -119,7 +119,8 @@ func TestEachRejectionIsRecorded(t *testing.T) {
 	s := openShop(t)
 	s.Promote(t, "v1")
 	s.AwaitStable(t)
-	oneRule := fmt.Appendf(nil, `{"spec": {"rules": [{"name": "qa", "requiredApprovals": 1, "users": [%q, %q]}]}}`, email("alice"), email("bob"))
+	oneRule := fmt.Appendf(nil, `{"spec": {"rules": [{"name": "qa", "requiredApprovals": 1, "users": [%q, %q], "canVeto": false}]}}`,
+		email("alice"), email("bob"))
 	_, err := s.admin.resource("approvalpolicies", "").Patch(framework.Context(), s.Namespace, types.MergePatchType, oneRule, metav1.PatchOptions{})
 	framework.Must(t, err)
 	var digests []string

@@ -116,8 +116,8 @@ func (q question) requestRefused(by string, breakGlassRequests map[string]ballot
 		return "the request is missing or expired"
 	case q.isAuthor(by):
 		return "the user is an author"
-	case q.veto() != "":
-		return q.veto()
+	case q.veto(urgent) != "":
+		return q.veto(urgent)
 	}
 	for _, p := range q.policies {
 		admitted := p.Spec.BreakGlass != nil && slices.ContainsFunc(userNamed(by).groups, func(g string) bool { return slices.Contains(p.Spec.BreakGlass.Groups, g) })

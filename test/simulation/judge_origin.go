@@ -34,6 +34,8 @@ type origin struct {
 	unknown []string
 	// onlyAdopts is true for a first revision unless its hook lacks a receipt. A hook is never older than the policy.
 	onlyAdopts bool
+	// mayChangeOnlySecrets is false if the revision has another spec or other ConfigMaps than the active one.
+	mayChangeOnlySecrets bool
 }
 
 // wrote records a write of a person.
@@ -82,6 +84,7 @@ func (o *oracle) originOf(digest, active string) (from origin) {
 	if o.offered[digest].spec == nil {
 		return from
 	}
+	from.mayChangeOnlySecrets = active != "" && o.offered[digest].differsAtMostInSecrets(o.offered[active])
 	o.addWritersOfPorts(&from, digest, active)
 	o.addWritersOfHooks(&from, digest, active)
 	if selector := o.offered[digest].mailSelector; selector.author != "" && selector.app != o.offered[active].mailSelector.app {
@@ -91,6 +94,11 @@ func (o *oracle) originOf(digest, active string) (from origin) {
 		o.addUnknownTemplates(&from, digest)
 	}
 	return from
+}
+
+// differsAtMostInSecrets is also true for an adopted revision, because the oracle does not know its spec.
+func (next offer) differsAtMostInSecrets(active offer) bool {
+	return active.spec == nil || (next.content == active.content && next.configMaps == active.configMaps)
 }
 
 func (o *oracle) addWritersOfPorts(from *origin, digest, active string) {

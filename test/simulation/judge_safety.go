@@ -398,7 +398,7 @@ func (o *oracle) stoppedPodsEnd(rel *v1alpha2.Release) {
 	why := "vetoed"
 	if c.Halted != nil {
 		since, why = c.Halted.Time.Time, c.Halted.Reason
-	} else if c.Digest != "" && (question{policies: live[*v1alpha2.ApprovalPolicy](s, kindPolicy, nil), votes: o.votes, digest: c.Digest}).veto() != "" && c.VetoTime != nil {
+	} else if c.Digest != "" && (question{policies: live[*v1alpha2.ApprovalPolicy](s, kindPolicy, nil), votes: o.votes, digest: c.Digest}).veto(!urgent) != "" && c.VetoTime != nil {
 		since = c.VetoTime.Time
 	}
 	deployments := s.deploymentsOfCandidate(c)

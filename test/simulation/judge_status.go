@@ -123,6 +123,11 @@ func (o *oracle) notesOffer(actor string, rel *v1alpha2.Release, now *v1alpha2.R
 		shown.runs, shown.spec, shown.parts, shown.ports = o.runs(c), spec, partsIn(spec), o.offeredPorts(actor, &rel.Spec)
 		shown.blueGreen = imagesOf(spec.BlueGreen)
 		shown.mailSelector = o.mailSelector
+		for _, snapshot := range c.Config {
+			if snapshot.Kind == v1alpha2.ConfigMap {
+				shown.configMaps += snapshot.Hash
+			}
+		}
 		for _, ref := range spec.Services {
 			shown.services = append(shown.services, ref.Name)
 		}

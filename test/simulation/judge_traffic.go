@@ -229,7 +229,7 @@ func (o *oracle) gate(actor string, c *commitment) {
 		unmet = func() string { return q.breakGlassRefused(c.by, c.secondBy, c.breakGlassRequests) }
 	}
 	if c.reason == v1alpha2.SwitchReinstate {
-		unmet = func() string { return q.veto() }
+		unmet = func() string { return q.veto(urgent) }
 	}
 	why := unmet()
 	for _, votes := range []map[string]ballot{by.run.votes, o.votes} {

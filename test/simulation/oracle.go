@@ -141,6 +141,8 @@ type offer struct {
 	workersOfFirstCandidate []fullDeployment
 
 	content, image string
+	// configMaps has the hashes of the ConfigMaps' data.
+	configMaps string
 	// version is that of the first status with the digest.
 	version int64
 	// services are the names in spec.services. An adopted revision has those of the first candidate.

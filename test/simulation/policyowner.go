@@ -52,7 +52,9 @@ func (s *sim) vary(spec *v1alpha2.ApprovalPolicySpec) {
 	}
 	switch s.rng.IntN(11) {
 	case 0:
-		spec.Rules[0].RequiredApprovals = int32(1 + s.rng.IntN(2))
+		n := s.rng.IntN(4)
+		spec.Rules[0].RequiredApprovals = int32(1 + n%2)
+		spec.Rules[0].CanVeto = []*bool{nil, new(false)}[n/2]
 	case 1:
 		spec.ValidFor.Duration = pick(s, []time.Duration{time.Minute, 2 * time.Minute, 10 * time.Minute, longest})
 	case 2:

@@ -45,7 +45,7 @@ func (q question) unmet() string {
 	if len(q.demanding()) == 0 {
 		return "no policy with rules applies"
 	}
-	if veto := q.veto(); veto != "" {
+	if veto := q.veto(q.origin.mayChangeOnlySecrets); veto != "" {
 		return veto
 	}
 	if why := q.refusesUnknownAuthor(); why != "" {
@@ -148,7 +148,11 @@ func admits(rule v1alpha2.ApprovalRule, account string) bool {
 		slices.ContainsFunc(userNamed(account).groups, func(g string) bool { return slices.Contains(rule.Groups, g) })
 }
 
-func (q question) veto() string {
+// urgent is the argument of veto for break-glass and for an undo.
+const urgent = true
+
+// veto returns who blocks the digest. If that is urgent, only authors and rules with canVeto: true do.
+func (q question) veto(isUrgent bool) string {
 	for _, v := range q.votes {
 		if !v.rejects || v.digest != q.digest {
 			continue
@@ -157,7 +161,11 @@ func (q question) veto() string {
 			return v.user + ", an author, rejects it"
 		}
 		for _, rule := range q.rules() {
-			if rule.CanVeto != nil && *rule.CanVeto && admits(rule.ApprovalRule, v.user) {
+			canVeto := !isUrgent
+			if rule.CanVeto != nil {
+				canVeto = *rule.CanVeto
+			}
+			if canVeto && admits(rule.ApprovalRule, v.user) {
 				return v.user + " rejects it"
 			}
 		}

@@ -98,7 +98,7 @@ func (o *oracle) undo(actor string, sw *v1alpha2.SwitchStatus, c *commitment) {
 	if back.vetoedBy != "" {
 		o.sim.violate("I1", "epoch %d undoes a rollback after a veto of %s", c.epoch, back.vetoedBy)
 	}
-	if veto := o.ask(c, o.policiesSeen(actor)).veto(); veto != "" {
+	if veto := o.ask(c, o.policiesSeen(actor)).veto(urgent); veto != "" {
 		o.sim.violate("I1", "epoch %d undoes a rollback, but %s", c.epoch, veto)
 	}
 }

@@ -78,7 +78,7 @@ func (o *oracle) opinion() opinion {
 func (p opinion) refuses(rel *v1alpha2.Release, q question) string {
 	q.votes, q.authors = p.votes, p.authors
 	if back := rel.Status.RolledBack; back != nil && back.Digest == q.digest && rel.Annotations[v1alpha2.ReinstateAnnotation] == q.digest {
-		return q.veto()
+		return q.veto(urgent)
 	}
 	for _, first := range p.breakGlassRequests {
 		for _, second := range p.breakGlassRequests {
