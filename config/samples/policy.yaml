@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 
 # Two people must approve a Release in namespace shop before it gets traffic: one from qa and one
-# from security. Both groups can also veto it.
+# from security. With canVeto: true, their rejection blocks even break-glass.
 apiVersion: countersign.dev/v1alpha2
 kind: ApprovalPolicy
 metadata:

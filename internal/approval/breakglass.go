@@ -285,7 +285,8 @@ func WhyTwoPeople(policies []Policy, subject Subject, user string) string {
 }
 
 // BreakGlassHelps reports whether break-glass can replace what is missing, which is approvals, attestations, a known author,
-// an open window or the yes of a precondition. It never overrides a veto, a change freeze or a missing policy.
+// an open window or the yes of a precondition. It never overrides a change freeze, a missing policy, or a veto that
+// remains for a subject with UrgentBreakGlass.
 func (v Verdict) BreakGlassHelps() bool {
 	if len(v.Vetoes) > 0 || slices.ContainsFunc(v.Delays, Delay.bindsInEmergency) {
 		return false

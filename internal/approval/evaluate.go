@@ -5,6 +5,7 @@ package approval
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -30,6 +31,8 @@ type ballot struct {
 	approvals []int
 	// rejectionSuffixes has the suffix of a rejection, by the ID of the person.
 	rejectionSuffixes map[string]string
+	// overridesVeto is Verdict.OverridesVeto.
+	overridesVeto bool
 	// window says when the change windows allow a switch.
 	window changeWindow
 }
@@ -50,7 +53,7 @@ type ballot struct {
 //     counts only if it lasts until they open.
 //   - Instead of votes, a rule can have code reviews of each change (CountReviews).
 //   - No author and no approver with a veto rejects this digest. A rejection never
-//     expires, but the user can withdraw it.
+//     expires, but the user can withdraw it. The default veto yields to an Urgency.
 //   - Each image and manifest has the attestations that the policies require.
 //   - No policy has a change freeze, and the windows of all policies are open.
 //   - Each precondition has said yes, and that answer has not expired.
@@ -78,6 +81,7 @@ func Evaluate(policies []Policy, subject Subject, votes []Vote, now time.Time) V
 		Missing:   assignment.missingApprovals(),
 		Vetoes:    b.vetoingUsers(),
 	}
+	verdict.OverridesVeto = b.overridesVeto
 	verdict.Filled, verdict.Total = assignment.countApprovals()
 	// whyNotReady has checked that a policy allows promotions. If no policy requires approvals, that policy needs no approval.
 	needsNoApproval := len(b.policies) == 0
@@ -316,15 +320,35 @@ func (b *ballot) applyRejection(vote int) {
 		v.Why = messageAuthorVeto
 		return
 	}
-	for _, group := range b.requirements {
-		if b.mayVeto(group, v.User, v.Groups, v.Permitted) {
-			v.Counted = true
-			v.Rule = b.ruleLabel(group)
-			v.Why = messageRuleVeto
-			return
+
+	group, hasVeto := b.strongestVeto(v.Vote)
+	urgency := b.subject.Urgency
+	switch {
+	case !hasVeto:
+		v.Why = messageNoVeto
+	case group.rule.VetoByDefault && urgency != NotUrgent:
+		v.Why = fmt.Sprintf("it does not block %s, because rule %s does not say canVeto: true", urgency, b.ruleLabel(group))
+		b.overridesVeto = urgency != UrgentSecrets
+	default:
+		v.Counted = true
+		v.Rule = b.ruleLabel(group)
+		v.Why = messageRuleVeto
+	}
+}
+
+// strongestVeto returns the first rule that gives the approver a veto with canVeto: true, or else the first that does by default.
+func (e *electorate) strongestVeto(v Vote) (strongest requirement, found bool) {
+	for _, group := range e.requirements {
+		switch {
+		case !e.mayVeto(group, v.User, v.Groups, v.Permitted):
+		case !group.rule.VetoByDefault:
+			return group, true
+		case !found:
+			strongest = group
+			found = true
 		}
 	}
-	v.Why = messageNoVeto
+	return strongest, found
 }
 
 // vetoingUsers returns the users whose rejections block the candidate.

@@ -34,6 +34,8 @@ type Rule struct {
 	RBAC bool `json:"rbac,omitempty"`
 	// CanVeto lets the same people block the candidate with a rejection.
 	CanVeto bool `json:"canVeto"`
+	// VetoByDefault is true if the rule does not set canVeto. Its veto then yields to an Urgency.
+	VetoByDefault bool `json:"vetoByDefault,omitempty"`
 	// CodeReviews are the people whose code reviews can meet the rule. If it is nil, only votes count.
 	CodeReviews *v1alpha2.CodeReviewers `json:"codeReviews,omitempty"`
 }
@@ -133,7 +135,8 @@ func FromSpec(name string, spec v1alpha2.ApprovalPolicySpec) Policy {
 			Users:             r.Users,
 			Groups:            r.Groups,
 			RBAC:              r.Approvers == v1alpha2.ByRBAC,
-			CanVeto:           r.CanVeto != nil && *r.CanVeto,
+			CanVeto:           r.CanVeto == nil || *r.CanVeto,
+			VetoByDefault:     r.CanVeto == nil,
 			CodeReviews:       r.CodeReviews,
 		})
 	}

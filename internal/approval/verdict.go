@@ -37,6 +37,8 @@ type Subject struct {
 	OnlyAdopts bool
 	// PreconditionsMetUntil says when the last yes of each precondition expires. Only the operator knows that.
 	PreconditionsMetUntil map[string]time.Time
+	// Urgency says why the candidate cannot wait, if it cannot.
+	Urgency Urgency
 	// People says which authors and approvers are people.
 	People identity.Rule
 }
@@ -61,6 +63,7 @@ func SubjectOf(st *v1alpha2.ReleaseStatus, c *v1alpha2.CandidateStatus) Subject 
 		UnknownAuthors: c.UnknownAuthors,
 		IsFirst:        st.Active == nil,
 		OnlyAdopts:     c.AdoptionDeadline != nil,
+		Urgency:        urgencyOf(st, c),
 	}
 	for digest, revision := range st.Rejected {
 		if revision == c.RevisionHash {
@@ -158,6 +161,9 @@ type Verdict struct {
 	Filled, Total int
 	// Vetoes are the users whose rejections block the candidate.
 	Vetoes []string
+	// OverridesVeto is true if a rejection would be a veto without the break-glass or the reinstatement. Approvals then must
+	// not promote the candidate, because they would skip the review.
+	OverridesVeto bool
 	// QuorumMet is true if all required approvals are present and there is no veto. A change freeze, a closed
 	// window or a precondition can still delay the promotion.
 	QuorumMet bool

@@ -238,7 +238,7 @@ func (w *model) mayPromote(s world.World, d effect.Decision, a effect.ShiftTraff
 	c, sw := d.Status.Candidate, d.Status.Switch
 	verdict := approval.Evaluate(s.Policies, approval.Subject{
 		Digest: c.Digest, Authors: slices.Concat(s.Authors.Names, c.Authors), AuthorsKnown: s.Authors.Known,
-		UnknownAuthors: unknownAuthor(s), PreconditionsMetUntil: expiryOfEachYes(s, c.Digest),
+		UnknownAuthors: unknownAuthor(s), PreconditionsMetUntil: expiryOfEachYes(s, c.Digest), Urgency: urgencyOfSwitch(s, sw),
 	}, s.Votes, s.Now)
 	if a.Policies == nil {
 		w.t.Errorf("I1: %s does not say by which policies", spell(a))
@@ -274,6 +274,21 @@ func (w *model) mayPromote(s world.World, d effect.Decision, a effect.ShiftTraff
 	if !stands || !allowed || len(verdict.Vetoes) > 0 || last < 0 || d.Status.BreakGlassReviews[last].Digest != sw.To.Digest || d.Status.BreakGlassReviews[last].By != sw.BreakGlass.By {
 		w.t.Errorf("I1: %s is by break-glass %+v, to be reviewed are %+v, and the votes come to %+v", spell(a), sw.BreakGlass, d.Status.BreakGlassReviews, verdict)
 	}
+}
+
+// urgencyOfSwitch says whether the veto of a rule without canVeto yields to a switch.
+func urgencyOfSwitch(s world.World, sw *v1alpha2.SwitchStatus) approval.Urgency {
+	active := s.Release.Status.Active
+	keepsConfigMap := func(a, b v1alpha2.ConfigSnapshot) bool { return a.Kind == v1alpha2.Secret || a == b }
+	switch {
+	case sw.Reason == v1alpha2.SwitchBreakGlass:
+		return approval.UrgentBreakGlass
+	case sw.Reason == v1alpha2.SwitchReinstate:
+		return approval.UrgentToReinstate
+	case active != nil && active.SpecHash == sw.To.SpecHash && slices.EqualFunc(active.Config, sw.To.Config, keepsConfigMap):
+		return approval.UrgentSecrets
+	}
+	return approval.NotUrgent
 }
 
 // ticking matches text that would change a message while nothing happens.

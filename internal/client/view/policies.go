@@ -120,7 +120,10 @@ func describeRule(policy string, r approval.Rule) string {
 	}
 	says := fmt.Sprintf("%s: %s from %s",
 		r.Name, wording.Plural(r.RequiredApprovals, "approval"), describePeople(r.Users, r.Groups, byRBAC))
-	if r.CanVeto {
+	switch {
+	case r.VetoByDefault:
+		says += " (each can veto, except in an emergency)"
+	case r.CanVeto:
 		says += " (each can veto)"
 	}
 	if who := r.CodeReviews; who != nil {

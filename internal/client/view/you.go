@@ -175,6 +175,9 @@ func (w *World) approvalSubject() approval.Subject {
 	subject.People = w.People
 	// The condition has the same reason if the list is complete, but a policy denies an unknown author.
 	subject.AuthorsKnown = !approvedHasReason(&w.Release, v1alpha2.ReasonAuthorsUnknown) || approval.DescribeDeniableAuthor(subject) != ""
+	if approvedHasReason(&w.Release, v1alpha2.ReasonBreakGlass) {
+		return subject.WithUrgency(approval.UrgentBreakGlass)
+	}
 	return subject
 }
 

@@ -177,8 +177,10 @@ func (c *Candidate) hasRejection() bool {
 
 // MayBeVetoed reports whether a new digest could end a veto. Without a policy or without known authors,
 // the operator counts no votes, so each rejection may be a veto.
-func (c *Candidate) MayBeVetoed() bool {
-	outcome := c.in.EvaluateVotes(c.Status).Outcome
+func (c *Candidate) MayBeVetoed() bool { return c.mayBeVetoedIf(approval.NotUrgent) }
+
+func (c *Candidate) mayBeVetoedIf(urgency approval.Urgency) bool {
+	outcome := c.in.EvaluateVotesIf(urgency, c.Status).Outcome
 	if outcome == approval.Rejected {
 		return true
 	}

@@ -53,9 +53,9 @@ func (c *Candidate) forbidReinstatementIfVetoed() {
 	}
 	// The veto can be on the approved digest, or on a later candidate with the same content, which this decision may have replaced.
 	approved := v1alpha2.CandidateStatus{Digest: rolledBack.Digest, RevisionHash: rolledBack.RevisionHash, Authors: rolledBack.Authors}
-	vetoes := c.in.EvaluateVotes(&approved).Vetoes
+	vetoes := c.in.EvaluateVotesIf(approval.UrgentToReinstate, &approved).Vetoes
 	if stored := c.in.Release.Status.Candidate; stored != nil && stored.RevisionHash == rolledBack.RevisionHash {
-		vetoes = append(vetoes, c.in.EvaluateVotes(stored).Vetoes...)
+		vetoes = append(vetoes, c.in.EvaluateVotesIf(approval.UrgentToReinstate, stored).Vetoes...)
 	}
 	if len(vetoes) == 0 {
 		return
@@ -162,7 +162,7 @@ func (c *Candidate) reinstateBlocker(requester string) (blocker, advice string) 
 	case c.Status == nil || c.Status.RevisionHash != rolledBack.RevisionHash || c.in.RevisionHash != rolledBack.RevisionHash:
 		return "the spec or its configuration has changed since",
 			"Apply the spec and the configuration of the revision that was rolled back"
-	case c.MayBeVetoed():
+	case c.mayBeVetoedIf(approval.UrgentToReinstate):
 		return "the revision was vetoed", ""
 	case c.in.Requester(v1alpha2.RollbackAnnotation, rolledBack.RollbackRequest()) != "":
 		return "the annotation " + v1alpha2.RollbackAnnotation + " still requests the rollback", "Remove it"

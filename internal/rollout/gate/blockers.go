@@ -77,8 +77,12 @@ func (g *Gate) waitForNewVersion() *effect.Wait {
 		}
 		return effect.NewWait(halted.Reason, "a new version or a retry (%s)", why).By(v1alpha2.ActorAuthors, "diff", "retry")
 	}
-	return effect.NewWait(v1alpha2.ReasonRejected, "a new version, or %s to withdraw the veto", cmp.Or(text.List(vetoes), "its voter")).
+	wait := effect.NewWait(v1alpha2.ReasonRejected, "a new version, or %s to withdraw the veto", cmp.Or(text.List(vetoes), "its voter")).
 		By(v1alpha2.ActorAuthors, "diff", "withdraw")
+	if halted == nil && g.in.EvaluateVotesIf(approval.UrgentBreakGlass, cand).BreakGlassHelps() {
+		wait.Commands = append(wait.Commands, "break-glass")
+	}
+	return wait
 }
 
 func (g *Gate) waitForResume() *effect.Wait {

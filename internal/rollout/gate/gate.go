@@ -254,12 +254,13 @@ func (g *Gate) judgeBreakGlass(cand *v1alpha2.CandidateStatus) {
 // After a use of break-glass, approvals wait until it has been reviewed. Another use of break-glass does not wait.
 // Only a veto blocks a reinstatement.
 func (g *Gate) PromotionReason() v1alpha2.SwitchReason {
+	isApproved := g.Verdict.Outcome == approval.Approved && !g.Verdict.OverridesVeto
 	switch {
 	case g.candidate.IsReinstating():
 		if !g.candidate.MayBeVetoed() {
 			return v1alpha2.SwitchReinstate
 		}
-	case g.Verdict.Outcome == approval.Approved && !g.awaitsBreakGlassReview() && !g.candidate.HasUnresolvedTag():
+	case isApproved && !g.awaitsBreakGlassReview() && !g.candidate.HasUnresolvedTag():
 		return v1alpha2.SwitchPromote
 	case g.BreakGlass != nil && g.Verdict.BreakGlassHelps() && g.canHoldReview():
 		return v1alpha2.SwitchBreakGlass

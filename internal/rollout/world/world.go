@@ -322,6 +322,11 @@ func (w *World) EvaluateVotes(c *v1alpha2.CandidateStatus) approval.Verdict {
 	return approval.Evaluate(w.Policies, w.ApprovalSubject(c), w.Votes, w.Now)
 }
 
+// EvaluateVotesIf is like EvaluateVotes, for a candidate that is urgent.
+func (w *World) EvaluateVotesIf(urgency approval.Urgency, c *v1alpha2.CandidateStatus) approval.Verdict {
+	return approval.Evaluate(w.Policies, w.ApprovalSubject(c).WithUrgency(urgency), w.Votes, w.Now)
+}
+
 // ValidVotes returns the signed votes of eligible non-authors on a candidate.
 func (w *World) ValidVotes(c *v1alpha2.CandidateStatus) []approval.ValidVote {
 	return approval.ValidVotes(w.Policies, w.ApprovalSubject(c), w.Votes)
@@ -332,5 +337,8 @@ func (w *World) ApprovalSubject(c *v1alpha2.CandidateStatus) approval.Subject {
 	subject := approval.SubjectOf(&w.Release.Status, c)
 	subject.AuthorsKnown = subject.AuthorsKnown || w.Authors.Known
 	subject.People = w.People
+	if approval.SelectBreakGlass(w.Policies, subject, w.BreakGlassRequests, w.Now).Use != nil {
+		return subject.WithUrgency(approval.UrgentBreakGlass)
+	}
 	return subject
 }
