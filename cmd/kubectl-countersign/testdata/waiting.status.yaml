@@ -79,7 +79,7 @@ phase: AwaitingApproval
 policies:
 - name: shop
   requirements:
-  - 'qa: 1 approval from members of qa'
+  - 'qa: 1 approval from members of qa (each can veto, except in an emergency)'
   - 'security: 1 approval from members of security (each can veto)'
   - 'namespaces: shop'
   - 'unknownAuthorPolicy: RequireExtraApproval'
