@@ -35,7 +35,7 @@ func TestEffectOfAWrite(t *testing.T) {
 	}
 	const (
 		waits       = "This change does not serve until Release shop promotes it. "
-		startsEarly = waits + "New Pods start before the approval, without traffic. Details: kubectl describe release shop -n shop"
+		startsEarly = waits + "New Pods start before the approval, without traffic, unless they may change data. Details: kubectl describe release shop -n shop"
 		startsLate  = waits + "No new Pod starts before the approval"
 	)
 	for name, c := range map[string]struct {
@@ -69,7 +69,7 @@ func TestEffectOfAWrite(t *testing.T) {
 		}, waits + "No ApprovalPolicy covers this namespace"},
 		"during an observation": {"v3", func(rel *v1alpha2.Release, _ *v1alpha2.ApprovalPolicy) {
 			rel.Status.Phase = v1alpha2.PhaseObserving
-		}, waits + "New Pods start before the approval, without traffic. First, the observation of the active revision must end"},
+		}, waits + "New Pods start before the approval, without traffic, unless they may change data. First, the observation of the active revision must end"},
 		"a paused Release": {"v3", func(rel *v1alpha2.Release, _ *v1alpha2.ApprovalPolicy) { rel.Spec.Paused = true }, waits + "The Release is paused"},
 	} {
 		rel := manifest()

@@ -64,7 +64,7 @@ func TestTemplateInASourceGetsTheWarnings(t *testing.T) {
 		"a hostPID":      {anyPolicy, useHostPID, "Pod Security level: Deployment shop: spec.template does not meet"},
 		"an allowed tag": {anyPolicy, useTag, ""},
 		"an init container": {anyPolicy, func(pod *corev1.PodSpec) { pod.InitContainers = pod.Containers },
-			"Init container app runs before a candidate is approved"},
+			"Candidates start after the approval, because workload shop may change data through init container app"},
 		"a forbidden hostPID": {func(s *v1alpha2.ApprovalPolicySpec) { s.Requirements.PodSecurity = "baseline" }, useHostPID,
 			"Policy prod does not allow the Pods of Release shop"},
 		"a forbidden tag": {func(s *v1alpha2.ApprovalPolicySpec) { s.Requirements.ImageDigests = true }, useTag,

@@ -122,6 +122,7 @@ func TestWarnings(t *testing.T) {
 			t.Spec.Volumes = []corev1.Volume{{Name: "data", VolumeSource: corev1.VolumeSource{PersistentVolumeClaim: &corev1.PersistentVolumeClaimVolumeSource{ClaimName: "orders"}}}}
 			return t
 		}
+		w.rel.Spec.Strategy, w.rel.Spec.StartBeforeApproval = v1alpha2.BlueGreen, true
 		w.edit("v1")
 	}
 	scenarios(t, map[string]func(*testing.T){

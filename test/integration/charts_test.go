@@ -170,9 +170,9 @@ func TestAStepAsACommandFollowsTheImageAndBlocksNoRollback(t *testing.T) {
 	s.Await(t, "the Release is stable", func(r *v1alpha2.Release) bool { return r.Status.Phase == v1alpha2.PhaseStable })
 }
 
-func TestInitContainersBeforeTheApprovalGetAWarning(t *testing.T) {
+func TestADelayedStartGetsOneWarning(t *testing.T) {
 	exclusivePool.join(t)
-	const says = "Init container migrate runs before a candidate is approved"
+	const says = "Candidates start after the approval, because workload shop may change data through init container migrate"
 	s, heard := openRunningChart(t), &warnings{}
 	migrates := func(version string) *unstructured.Unstructured {
 		o := s.web(t, version, "settings-red")
@@ -182,7 +182,6 @@ func TestInitContainersBeforeTheApprovalGetAWarning(t *testing.T) {
 	s.run(t, migrates("v1"))
 	s.captureWarnings(t, "dev", heard)
 	s.rewrite(t)
-	s.awaitStatus(t, says)
 	s.awaitField(t, "deployments", shopName, "spec.paused", true)
 	s.Apply(t, "dev", migrates("v2")) // It does not introduce the init container, so it gets no second warning.
 	if strings.Count(strings.Join(heard.all(), ""), says) != 1 {

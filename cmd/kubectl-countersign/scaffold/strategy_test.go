@@ -70,7 +70,7 @@ func TestProposedStrategy(t *testing.T) {
 		{"UDP", app("shop", "", "{port: 443, protocol: UDP}"), "shop", "InPlace", "unknown"},
 	} {
 		t.Run(row.name, func(t *testing.T) {
-			want := regexp.MustCompile(row.reason + `.*\n(  #.*\n)?  - \{name: ` + row.workload + ", strategy: " + row.strategy + `\}`)
+			want := regexp.MustCompile(row.reason + `.*\n(  #.*\n){0,2}  - \{name: ` + row.workload + ", strategy: " + row.strategy + `\}`)
 			if got := write(t, row.input, Options{}); !want.MatchString(got) {
 				t.Errorf("want %s in\n%s", want, got)
 			}
