@@ -9,6 +9,8 @@ import (
 	"slices"
 
 	appsv1 "k8s.io/api/apps/v1"
+
+	"github.com/countersign/countersign/internal/workload/hazard"
 	corev1 "k8s.io/api/core/v1"
 )
 
@@ -51,7 +53,7 @@ func (a *application) putCallersFirst() (sorted []*appsv1.Deployment) {
 // isServer reports whether users could send requests to a Deployment, whatever its strategy.
 func (a *application) isServer(deployment *appsv1.Deployment) bool {
 	p := a.profileOf(deployment)
-	return a.isBlueGreen(deployment) || (servesHTTP(p) && !isDataStore(p) && !isBackgroundProcess(p))
+	return a.isBlueGreen(deployment) || (servesHTTP(p) && !hazard.IsDataStore(p.surroundings) && !isBackgroundProcess(p))
 }
 
 // isBackend reports whether a member of a group calls a Deployment. A call within a cycle does not count, so every group has a
@@ -100,7 +102,7 @@ const (
 
 func (a *application) exposureOf(deployment *appsv1.Deployment) exposure {
 	p := a.profileOf(deployment)
-	if isDataStore(p) { // It is exposed for its administrators.
+	if hazard.IsDataStore(p.surroundings) { // It is exposed for its administrators.
 		return notExposed
 	}
 	highest := notExposed

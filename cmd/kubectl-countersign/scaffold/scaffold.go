@@ -25,6 +25,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha2"
 	"github.com/countersign/countersign/internal/approval"
+	"github.com/countersign/countersign/internal/workload/hazard"
 	"github.com/countersign/countersign/internal/workload/hook"
 	"github.com/countersign/countersign/internal/workload/servicespec"
 )
@@ -170,40 +171,47 @@ func commonPrefix(names []string) string {
 
 func (a *application) profileOf(deployment *appsv1.Deployment) profile {
 	p := profile{Deployment: deployment}
+	p.surroundings = hazard.Workload{Name: deployment.Name, Template: &deployment.Spec.Template, AccessModes: a.accessModes()}
 	for _, service := range a.services {
 		backends := a.backendsOf(service)
-		switch {
-		case !slices.Contains(backends, deployment):
-		case len(backends) > 1:
+		if !slices.Contains(backends, deployment) {
+			continue
+		}
+		p.surroundings.Services = append(p.surroundings.Services, hazard.ServiceOf(service))
+		if len(backends) > 1 {
 			p.sharesService = true
-		default:
+		} else {
 			p.ports = append(p.ports, servedPorts(service, deployment.Spec.Template.Spec)...)
 		}
 	}
 	for i, port := range p.ports {
 		p.ports[i].calledAs = a.addressesOf(port)
 	}
-	for _, volume := range deployment.Spec.Template.Spec.Volumes {
-		if volume.PersistentVolumeClaim != nil {
-			p.claims = append(p.claims, a.accessModesOf(volume.PersistentVolumeClaim.ClaimName))
-		}
-	}
-	for _, release := range All[*v1alpha2.Release](a.manifests) {
-		for _, workload := range release.References() {
-			if workload.Kind == v1alpha2.Deployment && workload.Source == deployment.Name {
-				p.existing = workload.Strategy
-			}
-		}
+	// A Release that relies on the default has not said that blue/green is safe.
+	if existing := a.existingWorkload(deployment); !existing.HasDefaultStrategy || hazard.OfBlueGreen(p.surroundings) == "" {
+		p.existing = existing.Strategy
 	}
 	return p
 }
 
-func (a *application) accessModesOf(name string) []corev1.PersistentVolumeAccessMode {
-	claim, found := a.manifests.Find("PersistentVolumeClaim", name).(*corev1.PersistentVolumeClaim)
-	if !found {
-		return nil
+// existingWorkload returns the entry of a Deployment in the Release that the manifests already have, or the zero value.
+func (a *application) existingWorkload(deployment *appsv1.Deployment) v1alpha2.WorkloadSpec {
+	for _, release := range All[*v1alpha2.Release](a.manifests) {
+		for _, workload := range release.References() {
+			if workload.Kind == v1alpha2.Deployment && workload.Source == deployment.Name {
+				return workload
+			}
+		}
 	}
-	return claim.Spec.AccessModes
+	return v1alpha2.WorkloadSpec{}
+}
+
+func (a *application) accessModes() map[string][]corev1.PersistentVolumeAccessMode {
+	modes := map[string][]corev1.PersistentVolumeAccessMode{}
+	for _, claim := range All[*corev1.PersistentVolumeClaim](a.manifests) {
+		modes[claim.Name] = claim.Spec.AccessModes
+	}
+	return modes
 }
 
 // selectedBy returns the Deployments that a Service selects. The operator routes a listed Service to the first one.
@@ -241,7 +249,16 @@ func (a *application) addWorkloads() {
 	for _, deployment := range a.deployments {
 		proposal := a.proposals[deployment.Name]
 		fields := "name: " + quoteName(deployment.Name) + ", strategy: " + string(proposal.strategy)
-		entries = append(entries, entry{object: deployment, fields: fields, comment: proposal.reason})
+		comment := proposal.reason
+		switch risk := hazard.AtStart(&deployment.Spec.Template.Spec); {
+		case risk == "" || !a.isBlueGreen(deployment):
+		case a.existingWorkload(deployment).StartBeforeApproval:
+			fields += ", startBeforeApproval: true"
+		default:
+			comment += " It may change data through " + risk + ", so candidates start after the approval. " +
+				"If that is harmless, add startBeforeApproval: true."
+		}
+		entries = append(entries, entry{object: deployment, fields: fields, comment: comment})
 	}
 	for _, cronJob := range a.cronJobs {
 		entries = append(entries, entry{object: cronJob, fields: "name: " + quoteName(cronJob.Name) + ", kind: CronJob"})
@@ -253,7 +270,7 @@ func (a *application) addWorkloads() {
 func (a *application) nameVolatileDataStores() {
 	for _, deployment := range a.deployments {
 		hasStorage := slices.ContainsFunc(deployment.Spec.Template.Spec.Volumes, mayOutlivePod)
-		if !a.isBlueGreen(deployment) && isDataStore(a.profileOf(deployment)) && !hasStorage {
+		if !a.isBlueGreen(deployment) && hazard.IsDataStore(a.profileOf(deployment).surroundings) && !hasStorage {
 			a.addComment("Workload " + deployment.Name + " has no persistent volume, " +
 				"so it loses its data when the first promotion replaces its Pod.")
 		}

@@ -4,7 +4,6 @@
 package scaffold
 
 import (
-	"path"
 	"regexp"
 	"slices"
 	"strings"
@@ -15,6 +14,7 @@ import (
 	"k8s.io/utils/ptr"
 
 	"github.com/countersign/countersign/api/v1alpha2"
+	"github.com/countersign/countersign/internal/workload/hazard"
 )
 
 // profile is what the manifests say about one Deployment.
@@ -24,8 +24,8 @@ type profile struct {
 	ports []servedPort
 	// sharesService is true if a Service routes to this Deployment and to another.
 	sharesService bool
-	// claims has the access modes of each PersistentVolumeClaim that the Pods mount. They are nil if the manifests lack the claim.
-	claims [][]corev1.PersistentVolumeAccessMode
+	// surroundings has its Services and volumes.
+	surroundings hazard.Workload
 	// existing is the Deployment's strategy in the Release that the manifests already have, or empty.
 	existing v1alpha2.Strategy
 }
@@ -37,20 +37,22 @@ type rule struct {
 	reason   string
 }
 
-// rules are in order of precedence. A wrong InPlace only costs the preview, but a wrong BlueGreen can lose data or run unapproved work.
-var rules = []rule{
-	{usesRecreate, v1alpha2.InPlace, "Its Deployment uses Recreate, so two versions must not run at the same time."},
-	{hasOnlySharedServices, v1alpha2.InPlace, "It shares its Services with another Deployment, so they cannot switch separately."},
-	{hasNoService, v1alpha2.InPlace,
-		"No Service routes to it, so it is probably a worker, whose new version must not take on work before the approval."},
-	{isAlready(v1alpha2.BlueGreen), v1alpha2.BlueGreen, "The existing Release has this strategy."},
-	{mountsExclusiveVolume, v1alpha2.InPlace, "It mounts a PersistentVolumeClaim that two versions may not be able to share."},
-	{isDataStore, v1alpha2.InPlace, "It looks like a data store or cache, which each blue/green release would empty."},
-	{isBackgroundProcess, v1alpha2.InPlace, "It looks like a queue consumer or controller, which must not start before its approval."},
-	{servesOnlyMetrics, v1alpha2.InPlace, "Its Services expose only metrics or health checks."},
-	{hasOnlyHeadlessServices, v1alpha2.InPlace, "Its Services are headless, so a candidate could join the active Pods as a peer."},
-	{isAlready(v1alpha2.InPlace), v1alpha2.InPlace, "The existing Release has this strategy."},
-	{servesHTTP, v1alpha2.BlueGreen, "It looks like a stateless HTTP or gRPC server."},
+// rulesFor returns the rules in order of precedence. A wrong InPlace only costs the preview, but a wrong BlueGreen can lose data or run
+// unapproved work. unsafe is the result of hazard.OfBlueGreen.
+func rulesFor(unsafe string) []rule {
+	return []rule{
+		{usesRecreate, v1alpha2.InPlace, "Its Deployment uses Recreate, so two versions must not run at the same time."},
+		{hasOnlySharedServices, v1alpha2.InPlace, "It shares its Services with another Deployment, so they cannot switch separately."},
+		{hasNoService, v1alpha2.InPlace,
+			"No Service routes to it, so it is probably a worker, whose new version must not take on work before the approval."},
+		{isAlready(v1alpha2.BlueGreen), v1alpha2.BlueGreen, "The existing Release has this strategy."},
+		{func(profile) bool { return unsafe != "" }, v1alpha2.InPlace, "It " + unsafe + "."},
+		{isBackgroundProcess, v1alpha2.InPlace, "It looks like a queue consumer or controller, which must not start before its approval."},
+		{servesOnlyMetrics, v1alpha2.InPlace, "Its Services expose only metrics or health checks."},
+		{hasOnlyHeadlessServices, v1alpha2.InPlace, "Its Services are headless, so a candidate could join the active Pods as a peer."},
+		{isAlready(v1alpha2.InPlace), v1alpha2.InPlace, "The existing Release has this strategy."},
+		{servesHTTP, v1alpha2.BlueGreen, "It looks like a stateless HTTP or gRPC server."},
+	}
 }
 
 var whenInDoubt = rule{
@@ -60,7 +62,7 @@ var whenInDoubt = rule{
 }
 
 func proposeStrategy(p profile) rule {
-	for _, r := range rules {
+	for _, r := range rulesFor(hazard.OfBlueGreen(p.surroundings)) {
 		if r.matches(p) {
 			return r
 		}
@@ -80,32 +82,6 @@ func isAlready(strategy v1alpha2.Strategy) func(profile) bool {
 	return func(p profile) bool { return p.existing == strategy }
 }
 
-func mountsExclusiveVolume(p profile) bool {
-	return slices.ContainsFunc(p.claims, func(modes []corev1.PersistentVolumeAccessMode) bool {
-		return !slices.Contains(modes, corev1.ReadWriteMany) && !slices.Contains(modes, corev1.ReadOnlyMany)
-	})
-}
-
-var (
-	// dataStoreName matches only the end of a name, because redis-commander and kafka-ui are web applications.
-	dataStoreName = regexp.MustCompile(`(^|-)(cache|db|database|redis|valkey|keydb|dragonfly|memcached|varnish|postgres|postgresql|mysql|` +
-		`mariadb|mongo|mongodb|cassandra|couchdb|clickhouse|influxdb|prometheus|elasticsearch|opensearch|solr|meilisearch|qdrant|minio|` +
-		`etcd|zookeeper|kafka|rabbitmq|nats)(-server|-master|-primary|-replicas?)?$`)
-	// dataStorePorts are those of etcd, MySQL, NATS, PostgreSQL, AMQP, Redis, Kafka, Elasticsearch, Memcached and MongoDB.
-	dataStorePorts = []int32{2379, 3306, 4222, 5432, 5672, 6379, 9092, 9200, 11211, 27017}
-)
-
-func isDataStore(p profile) bool {
-	names := p.roleNames()
-	for _, container := range p.Spec.Template.Spec.Containers {
-		repository, _, _ := strings.Cut(container.Image, "@")
-		name, _, _ := strings.Cut(path.Base(repository), ":")
-		names = append(names, name)
-	}
-	hasDataStorePort := slices.ContainsFunc(p.ports, func(port servedPort) bool { return port.hasNumber(dataStorePorts) })
-	return hasDataStorePort || slices.ContainsFunc(names, dataStoreName.MatchString)
-}
-
 var (
 	backgroundName = regexp.MustCompile(`(^|-)(workers?|consumers?|queues?|celery|sidekiq|scheduler|cron|controller|operator)(-|$)`)
 	// backgroundCommand matches whole arguments, because web servers have flags such as --workers.
@@ -116,14 +92,8 @@ func isBackgroundProcess(p profile) bool {
 	runsBackgroundCommand := func(c corev1.Container) bool {
 		return backgroundCommand.MatchString(strings.Join(slices.Concat(c.Command, c.Args), " "))
 	}
-	return slices.ContainsFunc(p.roleNames(), backgroundName.MatchString) ||
+	return slices.ContainsFunc(hazard.RoleNames(p.Name, &p.Spec.Template), backgroundName.MatchString) ||
 		slices.ContainsFunc(p.Spec.Template.Spec.Containers, runsBackgroundCommand)
-}
-
-// roleNames returns the names by which a chart says what a Deployment does.
-func (p profile) roleNames() []string {
-	labels := p.Spec.Template.Labels
-	return []string{p.Name, labels["app.kubernetes.io/component"], labels["component"]}
 }
 
 func servesOnlyMetrics(p profile) bool {

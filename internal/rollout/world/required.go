@@ -13,6 +13,7 @@ import (
 	"github.com/countersign/countersign/api/v1alpha2"
 	"github.com/countersign/countersign/internal/revision/configcopy"
 	"github.com/countersign/countersign/internal/revision/resolved"
+	"github.com/countersign/countersign/internal/workload/hazard"
 	"github.com/countersign/countersign/internal/workload/pruning"
 )
 
@@ -98,10 +99,8 @@ func (w *World) DeletedClaimOf(color v1alpha2.Color) string {
 }
 
 func claimsOf(pod *corev1.PodSpec) (claims []ObjectName) {
-	for _, volume := range pod.Volumes {
-		if claim := volume.PersistentVolumeClaim; claim != nil {
-			claims = append(claims, ObjectName{Kind: "PersistentVolumeClaim", Name: claim.ClaimName})
-		}
+	for _, name := range hazard.Claims(pod) {
+		claims = append(claims, ObjectName{Kind: "PersistentVolumeClaim", Name: name})
 	}
 	return claims
 }
