@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/countersign/countersign/api/v1alpha2"
+	"github.com/countersign/countersign/internal/revision"
 	"github.com/countersign/countersign/internal/rollout/world"
 )
 
@@ -18,28 +19,17 @@ func (c *Candidate) noteIfOnlySecretsChange() {
 	}
 }
 
-// changesOnlySecrets reports whether the newest revision would be the active one if its Secrets had their active values. images
-// are its pinned tags. A tag that has moved is new code.
+// changesOnlySecrets compares the newest revision with the active one. images are its pinned tags. A tag that has moved is new code.
 func changesOnlySecrets(in *world.World, active *v1alpha2.ActiveStatus, images []string) bool {
-	if active == nil || !slices.EqualFunc(in.Config.Wanted, active.Config, differsAtMostInSecretValues) {
+	if active == nil {
 		return false
+	}
+	isNewSecret := func(c v1alpha2.ConfigSnapshot) bool {
+		return c.Kind == v1alpha2.Secret && !slices.Contains(active.Config, c)
 	}
 	isNewImage := func(image string) bool { return !slices.Contains(active.Images, image) }
-	if slices.Equal(in.Config.Wanted, active.Config) || slices.ContainsFunc(images, isNewImage) {
+	if !slices.ContainsFunc(in.Config.Wanted, isNewSecret) || slices.ContainsFunc(images, isNewImage) {
 		return false
 	}
-
-	asActive := in.NewestRevision()
-	asActive.Config = active.Config
-	if len(asActive.NodePortChanges) == 0 { // The operator has carried out those of the active revision.
-		asActive.NodePortChanges = active.NodePortChanges
-	}
-	return asActive.Hash() == active.RevisionHash
-}
-
-func differsAtMostInSecretValues(a, b v1alpha2.ConfigSnapshot) bool {
-	if a.Kind != v1alpha2.Secret {
-		return a == b
-	}
-	return a.Original() == b.Original() && a.Rotates == b.Rotates
+	return revision.ChangesOnlySecrets(in.ContentOf(&active.RevisionStatus), new(in.NewestRevision()))
 }

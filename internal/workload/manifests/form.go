@@ -22,7 +22,6 @@ import (
 	"cmp"
 	"encoding/json"
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -31,6 +30,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/countersign/countersign/api/v1alpha2"
+	"github.com/countersign/countersign/internal/revision"
 	"github.com/countersign/countersign/internal/revision/digest"
 	"github.com/countersign/countersign/internal/revision/kubedefaults"
 	"github.com/countersign/countersign/internal/revision/resolved"
@@ -180,13 +180,11 @@ func normalizeJobs(spec *v1alpha2.ReleaseSpec) {
 	}
 }
 
-var checksumFormat = regexp.MustCompile(`^[0-9a-f]{8,64}$`)
-
 // hideChecksums removes the values of annotations such as checksum/secret, with which charts restart Pods. An attacker
 // could guess a Secret and compare its checksum.
 func hideChecksums(template *corev1.PodTemplateSpec) {
 	for name, value := range template.Annotations {
-		if strings.Contains(strings.ToLower(name), "checksum") && checksumFormat.MatchString(value) {
+		if revision.IsChecksum(name, value) {
 			template.Annotations[name] = "(checksum)"
 		}
 	}

@@ -1,0 +1,61 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package revision
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/countersign/countersign/internal/text/jsondiff"
+)
+
+var checksumFormat = regexp.MustCompile(`^[0-9a-f]{8,64}$`)
+
+// IsChecksum reports whether an annotation of a Pod template is one such as checksum/secret, with which charts restart Pods.
+// See https://helm.sh/docs/howto/charts_tips_and_tricks/#automatically-roll-deployments
+func IsChecksum(name, value string) bool {
+	return strings.Contains(strings.ToLower(name), "checksum") && checksumFormat.MatchString(value)
+}
+
+// ChangesOnlySecrets reports whether two revisions differ only in the values of Secrets, and in the checksums and name suffixes that
+// Helm and kustomize derive from them. It ignores image digests, which become known later. It is false if before is nil.
+func ChangesOnlySecrets(before, after *Revision) bool {
+	if before == nil {
+		return false
+	}
+	// The templates of a promoted revision can have additions from admission, which the same manifests do not show.
+	hasSameManifests := before.SpecHash == after.SpecHash && slices.Equal(before.Sources, after.Sources)
+	changesSecret := false
+	for _, section := range Diff(before, after, nil) {
+		switch {
+		case len(section.Changes) == 0 || section.Kind == SectionImageDigests:
+		case section.IsAdded() || section.IsRemoved():
+			return false
+		case section.Kind == SectionSecret:
+			if slices.ContainsFunc(section.Changes, func(change jsondiff.Difference) bool { return change.Path == "rotates" }) {
+				return false
+			}
+			changesSecret = true
+		case section.Kind == SectionDeployment && hasSameManifests:
+		case slices.ContainsFunc(section.Changes, func(change jsondiff.Difference) bool { return !followsFromSecret(change) }):
+			return false
+		}
+	}
+	return changesSecret
+}
+
+func followsFromSecret(change jsondiff.Difference) bool {
+	before, _ := change.Before.Text()
+	after, _ := change.After.Text()
+	keys := change.Keys()
+	name := keys[len(keys)-1]
+	switch {
+	case slices.Contains(keys, "annotations"):
+		return IsChecksum(name, before) && IsChecksum(name, after)
+	case strings.Contains(strings.ToLower(change.Path), "secret"):
+		return before != after && WithoutNameHash(before) == WithoutNameHash(after)
+	}
+	return false
+}
