@@ -16,6 +16,7 @@ import (
 	"github.com/countersign/countersign/internal/rollout/text"
 	"github.com/countersign/countersign/internal/rollout/traffic"
 	"github.com/countersign/countersign/internal/rollout/world"
+	"github.com/countersign/countersign/internal/workload/hazard"
 )
 
 // A switch moves only new connections. A proxy or a pool of connections keeps using the previous Pods for as long as they
@@ -83,6 +84,34 @@ func teamKeepsPreviousPods(in *world.World, active *v1alpha2.ActiveStatus) bool 
 	return content == nil || content.Spec.KeepPreviousPods || in.Spec.Written.KeepPreviousPods
 }
 
+// notRestartable returns the Deployments of the standby whose Pods stay until it expires, because a new Pod would run an init container
+// against the data of the active revision. With spec.revisionServices, the backends that these Pods call stay too.
+func notRestartable(in *world.World, r promoted.Revisions) (kept world.Environment) {
+	previous := &r.Previous.RevisionStatus
+	for _, deployment := range in.EnvironmentOf(previous) {
+		isCalled := len(kept) > 0 && len(in.RevisionServicesOf(previous)) > 0
+		if isCalled || hazard.InitContainer(&deployment.Template.Spec) != "" {
+			kept = append(kept, deployment)
+		}
+	}
+	return kept
+}
+
+// warnOfKeptPods says why open connections do not move. The copy of adopted Pods, which has the number 0, never had any.
+func warnOfKeptPods(in *world.World, out *effect.Output, r promoted.Revisions, kept world.Environment) {
+	if teamKeepsPreviousPods(in, r.Active) || r.Active.Irreversible || r.Previous.RevisionNumber == 0 || !anyHadTraffic(r, kept) {
+		return
+	}
+	out.Warn("Open connections stay with the previous Pods of workload %s until their scale-down, "+
+		"because new Pods would run its earlier init container %s again",
+		kept[0].Slot.Workload, hazard.InitContainer(&kept[0].Template.Spec)).
+		Advise("To move them sooner, lower spec.scaleDownDelaySeconds. To accept that, set spec.keepPreviousPods: true")
+}
+
+func anyHadTraffic(r promoted.Revisions, deployments world.Environment) bool {
+	return slices.ContainsFunc(deployments.Pods(), func(pod world.Pod) bool { return HadTraffic(r, pod) })
+}
+
 // HadTraffic reports whether a Pod of the standby can still have open connections that nothing has asked to close.
 func HadTraffic(r promoted.Revisions, pod world.Pod) bool {
 	return !pod.Terminating && !pod.Ended && !pod.CreationTime.After(endOfSwitch(r))
@@ -93,7 +122,12 @@ func AwaitsOpenConnections(in *world.World, r promoted.Revisions) bool {
 	if !r.HasUnmodifiedStandby(in) || teamKeepsPreviousPods(in, r.Active) {
 		return false
 	}
-	return slices.ContainsFunc(in.EnvironmentOf(&r.Previous.RevisionStatus).Pods(), func(pod world.Pod) bool { return HadTraffic(r, pod) })
+	deployments := in.EnvironmentOf(&r.Previous.RevisionStatus)
+	if !r.Active.Irreversible { // Otherwise all Pods terminate without a successor.
+		kept := notRestartable(in, r)
+		deployments = slices.DeleteFunc(deployments, func(d *world.Instance) bool { return kept.Has(d.Slot) })
+	}
+	return anyHadTraffic(r, deployments)
 }
 
 // mayMoveConnections reports whether the operator may terminate such Pods, once it isTimeToMoveConnections.

@@ -57,6 +57,8 @@ func Claim(in *world.World, out *effect.Output, r promoted.Revisions, services t
 	replacesPods := !facts.CandidateIsWaiting && mayReplacePods(in, r, services)
 	// With spec.revisionServices, a Pod with open connections still calls the previous backends, so their Pods terminate after it.
 	called, until := colors.CalledBackends(in, claim.Color, observedTimeIsComplete(r.Active))
+	kept := notRestartable(in, r)
+	warnOfKeptPods(in, out, r, kept)
 	claim.Until = until
 	claim.Replicas = map[v1alpha2.Slot]int32{}
 	for _, deployment := range claim.Deployments {
@@ -65,7 +67,8 @@ func Claim(in *world.World, out *effect.Output, r promoted.Revisions, services t
 		if mayHaveNoPods && !isCalled && r.IsHandedOver(in, deployment) { // The team's Service would reach them.
 			replicas = 0
 		}
-		if replacesPods && !isCalled && isTimeToMoveConnections(out, r, services, isBroken(r, facts, deployment)) {
+		mayRestart := !isCalled && !kept.Has(deployment.Slot)
+		if replacesPods && mayRestart && isTimeToMoveConnections(out, r, services, isBroken(r, facts, deployment)) {
 			replicas += replaceNextPod(in, out, r, facts, deployment, replicas)
 		}
 		claim.Replicas[deployment.Slot] = replicas

@@ -35,6 +35,8 @@ func TestReplacingThePreviousPods(t *testing.T) {
 		shrinks    = "Scale(green 3)"
 		deletes    = "DeletePod"
 		deletesAll = "DeletePod, DeletePod, DeletePod"
+		keepsPods  = "warn Open connections stay with the previous Pods of workload shop until their scale-down, " +
+			"because new Pods would run its earlier init container migrate again"
 	)
 	timeIsOver := func(p *Case) { p.Status.Active.ObservedSeconds = 60 }
 	previousFailsFor := func(seconds time.Duration) func(*Case) {
@@ -74,8 +76,28 @@ func TestReplacingThePreviousPods(t *testing.T) {
 			deletesAll + ", " + shrinks + ", wake 5m0s"},
 		{"a Service still reaches the Pods", GreenInUse, NoEffect},
 		{"the active Pods need the room", func(p *Case) { p.Status.Active.Shortage = &v1alpha2.ShortageStatus{} }, NoEffect},
+		{"an init container would run again", hasInitContainer(nil), keepsPods},
+		{"also for a Pod that has failed", All(hasInitContainer(nil), GreenPodFails(0), func(p *Case) { p.Status.Previous.Failed = true }), keepsPods},
+		{"the team has accepted that", All(hasInitContainer(nil), func(p *Case) { p.Release.Spec.KeepPreviousPods = true }), NoEffect},
+		{"a sidecar may start again", hasInitContainer(new(corev1.ContainerRestartPolicyAlways)), grows},
 		{"the spec turns it off", func(p *Case) { p.Release.Spec.KeepPreviousPods = true }, NoEffect},
 		{"the active revision turns it off", func(p *Case) { p.Revisions[0].Stored.Spec.KeepPreviousPods = true }, NoEffect},
+	})
+}
+
+func hasInitContainer(policy *corev1.ContainerRestartPolicy) func(*Case) {
+	return func(p *Case) {
+		p.Status.Previous.RevisionNumber = 1
+		p.Green.Template.Spec.InitContainers = []corev1.Container{{Name: "migrate", RestartPolicy: policy}}
+	}
+}
+
+func TestTheObservationWaitsOnlyForPodsThatTerminate(t *testing.T) {
+	awaits := func(_ *Case, s *promotedtest.Stages) any { return standby.AwaitsOpenConnections(s.In, s.Revisions) }
+	promotedtest.Tables.Answer(t, All(WithPrevious, Observed, ActiveStored, GreenHas("ABC")), awaits, []Row{
+		{"they are replaced", AsIs, "true"},
+		{"they have an init container", hasInitContainer(nil), "false"},
+		{"they terminate after an irreversible revision", All(hasInitContainer(nil), Irreversible), "true"},
 	})
 }
 
