@@ -81,9 +81,9 @@ func describeStoppedRevision(status *v1alpha2.ReleaseStatus, isIn contentTest) s
 	return versions.Candidate + ", which " + status.Phase.Outcome()
 }
 
-// describeStart says when a candidate gets its Pods.
+// describeStart says when a candidate gets its Pods. Most writes do not show the Pod templates, and all get the same text.
 func describeStart(rel *v1alpha2.Release, policies []approval.Policy) string {
-	start := "New Pods start before the approval, without traffic"
+	start := "New Pods start before the approval, without traffic, unless they may change data"
 	if !approval.StartsEarly(policies) || withoutPreviews(rel) || !rel.HasColors() {
 		start = "No new Pod starts before the approval"
 	}

@@ -12,10 +12,19 @@ func withoutPreviews(rel *v1alpha2.Release) bool {
 	return rel != nil && rel.Spec.PreviewReplicas != nil && *rel.Spec.PreviewReplicas == 0
 }
 
-// warnOfPreviews warns if a policy overrides spec.previewReplicas.
+// warnOfPreviews warns if a policy overrides spec.previewReplicas or startBeforeApproval.
 func warnOfPreviews(r *request, policies []approval.Policy) {
-	asksForPreviews := r.new.Spec.PreviewReplicas != nil && !withoutPreviews(r.new)
-	if policy := approval.RequiresApprovalBeforeStart(policies); policy != "" && asksForPreviews {
-		r.warn("spec.previewReplicas has no effect, because policy %s starts no Pod before the approval: remove it", policy)
+	policy := approval.RequiresApprovalBeforeStart(policies)
+	if policy == "" {
+		return
+	}
+	const noEffect = "%s has no effect, because policy %s starts no Pod before the approval: remove it"
+	if r.new.Spec.PreviewReplicas != nil && !withoutPreviews(r.new) {
+		r.warn(noEffect, "spec.previewReplicas", policy)
+	}
+	for _, workload := range r.new.Workloads() {
+		if workload.StartBeforeApproval {
+			r.warn(noEffect, workload.Field+".startBeforeApproval", policy)
+		}
 	}
 }

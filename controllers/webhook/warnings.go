@@ -22,6 +22,7 @@ import (
 	"github.com/countersign/countersign/internal/server/memsize"
 	"github.com/countersign/countersign/internal/summary/findings"
 	"github.com/countersign/countersign/internal/text/jsonsize"
+	"github.com/countersign/countersign/internal/workload/hazard"
 )
 
 // inlineSpec resolves the spec of a Release without reading other objects. It is empty for nil.
@@ -128,7 +129,8 @@ func podSecurityWarnings(rel *v1alpha2.Release, spec resolved.Spec, policies []a
 		return warnings
 	}
 
-	startsAfterApproval := approval.RequiresApprovalBeforeStart(policies) != "" || withoutPreviews(rel)
+	_, risk := hazard.DelayingStart(spec.Contents())
+	startsAfterApproval := approval.RequiresApprovalBeforeStart(policies) != "" || withoutPreviews(rel) || risk != ""
 	blueGreen := spec.BlueGreen()
 	if startsAfterApproval || len(blueGreen) == 0 {
 		return nil

@@ -161,6 +161,8 @@ func settingsOf(spec resolved.Spec) Settings {
 	// Revision.Workloads has all of these.
 	settings.Template = corev1.PodTemplateSpec{}
 	settings.Workloads = nil
+	settings.Strategy = ""
+	settings.StartBeforeApproval = false
 	return settings
 }
 

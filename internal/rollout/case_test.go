@@ -47,6 +47,11 @@ type tester interface {
 // and a clock. The scenarios make decisions, apply them to the model, and check each
 // one (examine_test.go).
 type model struct {
+	// accessModes are those of the claims that the operator has read.
+	accessModes map[string][]corev1.PersistentVolumeAccessMode
+	// otherServiceHasPeers gives the otherService publishNotReadyAddresses.
+	otherServiceHasPeers bool
+
 	changeCause string
 	t           tester
 	// revisionServices are in the order of their creation.
@@ -413,9 +418,13 @@ func (w *model) observe() world.World {
 	}
 	w.readColors(&s)
 	s.NotInIndex = w.unlisted
+	s.AccessModes = maps.Clone(w.accessModes)
 	s.CheckTemplates = w.tickets.templates
 	if w.otherService != "" {
 		s.OtherServices = map[string]map[string]string{w.otherService: {"app": "shop"}}
+		if w.otherServiceHasPeers {
+			s.PeerServices = []string{w.otherService}
+		}
 	}
 	if w.changeCause != "" {
 		s.ChangeCauses = []string{w.changeCause}
@@ -561,7 +570,7 @@ func (w *model) asRead(m *color, name string) world.Instance {
 
 func (m *color) images() map[string]string {
 	images := map[string]string{}
-	for _, c := range m.template.Spec.Containers {
+	for _, c := range slices.Concat(m.template.Spec.InitContainers, m.template.Spec.Containers) {
 		if m.waiting {
 			continue
 		}

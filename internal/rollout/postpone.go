@@ -144,6 +144,9 @@ func withoutProgress(c v1alpha2.CandidateStatus) v1alpha2.CandidateStatus {
 	c.PinJobFailed = false // The operator deletes the failed Job only after a write of the status.
 	c.Size = ""
 	c.KeepsFullSize = false
+	c.StartHazard = ""
+	c.NeedsStrategy = false
+	c.HasRun = false
 	c.ProgressTime = nil
 	c.ReadyTime = nil
 	c.TestedReplicas = 0

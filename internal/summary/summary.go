@@ -10,7 +10,7 @@
 //	Reason              The author writes: “Add the wishlist”
 //	Authors             dana
 //	Tests               It passed the check smoke
-//	Reversible          Yes. It is rolled back automatically if its Pods or checks fail within 10 minutes
+//	Reversible          Its Pods and configuration, but no data. It is rolled back automatically if its Pods or checks fail within 10 minutes
 //	Required approvals  alice has approved. Still needed: 1 approval from product
 //
 // An author must not be able to keep a change out of the summary. So the package goes through each difference that
@@ -66,6 +66,8 @@ type Facts struct {
 	Checks []v1alpha2.CheckStatus
 	// Untested says why the Pods have not passed all their tests. It is empty if they have.
 	Untested string
+	// HasRun is true if Pods or Jobs of the revision have been started.
+	HasRun bool
 	// Version is the name of the revision in the status, or empty.
 	Version string
 	// Adopts is true if the application already runs without Countersign.
@@ -89,12 +91,15 @@ func Of(before, after *revision.Revision, changes []Change, facts Facts) Summary
 		s.Warnings = slices.Insert(s.Warnings, 0, "The earlier revision is not available, so everything appears as new")
 	}
 	s.Warnings = slices.Concat(facts.BadNews, s.Warnings)
-	undo := describeReinstatement(after, before != nil || facts.HasEarlierRevision)
+	undo := describeReversibility(after, before != nil || facts.HasEarlierRevision)
 	for _, object := range facts.RequiredObjects {
 		if object.Missing && !object.OnlyForRollback {
 			s.Warnings = append(s.Warnings, DescribeMissingObject(object))
 			undo += ". But a rollback needs " + object.Kind + " " + object.Name + ", which is gone"
 		}
+	}
+	if facts.HasRun {
+		undo += ". " + CodeHasRun
 	}
 	s.Warnings = append(s.Warnings, warnOfUnmanagedWorkloads(facts.UnmanagedWorkloads)...)
 	if others := describeUnmanagedWorkloads(facts.UnmanagedWorkloads); others != "" {
@@ -221,6 +226,7 @@ func FactsOf(status *v1alpha2.ReleaseStatus) Facts {
 		Authors:    slices.Clone(candidate.Authors),
 		Decision:   describeVotes(status),
 
+		HasRun:             candidate.HasRun,
 		Version:            candidate.Version,
 		Adopts:             status.Active == nil && status.AdoptedDigest != "",
 		HasEarlierRevision: status.Active != nil,
@@ -241,6 +247,8 @@ func FactsOf(status *v1alpha2.ReleaseStatus) Facts {
 	}
 
 	switch {
+	case candidate.Size == v1alpha2.NoSize && candidate.StartHazard != "":
+		facts.Untested = "It starts only after the approval, because it may change data through " + candidate.StartHazard
 	case candidate.Size == v1alpha2.NoSize || candidate.TemplateHash == "": // without colors, it has no Deployment of its own
 		facts.Untested = "It starts only after the approval"
 	case candidate.TestTime != nil:
@@ -421,37 +429,4 @@ func nameFew(noun string, names []string) string {
 		noun += "s"
 	}
 	return "the " + noun + " " + wording.Few(names, maxNames)
-}
-
-func describeReinstatement(after *revision.Revision, hasEarlierRevision bool) string {
-	switch {
-	case !hasEarlierRevision && after.Adopted == nil:
-		return "No. There is no earlier version to return to"
-	case after.Spec.Irreversible:
-		return "Not safely. The author marked it as irreversible, so there is no automatic rollback"
-	}
-
-	checks := cmp.Or(after.ResolvedSpec().Checks, &v1alpha2.Checks{})
-	answer := "Yes. " + DescribeAutomaticRollback(after.Spec.ObservationSeconds, checks.PostPromotion)
-	if after.Spec.ObservationSeconds == 0 {
-		answer = "Yes, but only manually"
-	}
-	var jobs []string
-	for _, job := range after.PrePromotionJobs() {
-		jobs = append(jobs, job.Name)
-	}
-	if len(jobs) > 0 {
-		answer += ". A rollback does not undo " + nameFew("Job", jobs)
-	}
-	return answer
-}
-
-// DescribeAutomaticRollback promises only what the checks of an observation can see.
-func DescribeAutomaticRollback(observationSeconds int32, checks []v1alpha2.Check) string {
-	within := " within " + wording.Seconds(observationSeconds)
-	seesResponses := func(check v1alpha2.Check) bool { return check.TCP == nil && !check.ReadinessProbe }
-	if slices.ContainsFunc(checks, seesResponses) {
-		return "It is rolled back automatically if its Pods or checks fail" + within
-	}
-	return "It is rolled back automatically if it crashes or fails its probes" + within + ", but not for errors or latency"
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/countersign/countersign/internal/revision/configcopy"
 	"github.com/countersign/countersign/internal/revision/imageref"
 	"github.com/countersign/countersign/internal/text/wording"
+	"github.com/countersign/countersign/internal/workload/hazard"
 	"github.com/countersign/countersign/internal/workload/hook"
 )
 
@@ -60,6 +61,7 @@ func findWarnings(before, after *revision.Revision) (sentences []string) {
 	for _, section := range revision.Diff(before, after, nil) {
 		w.inspectSection(section)
 	}
+	w.findEarlyStart(before, after)
 	w.findOutdatedJob(before, after)
 	w.findWhatCanChange(after)
 	if adopts {
@@ -73,6 +75,21 @@ func findWarnings(before, after *revision.Revision) (sentences []string) {
 		sentences = append(sentences, text)
 	}
 	return sentences
+}
+
+// findEarlyStart warns if the author newly lets Pods start before the approval that may change data. before can be nil.
+func (w *warnings) findEarlyStart(before, after *revision.Revision) {
+	hazardBeforeApproval := func(workload *v1alpha2.Workload) string {
+		if workload == nil || !workload.StartBeforeApproval {
+			return ""
+		}
+		return hazard.AtStart(&workload.Template.Spec)
+	}
+	for _, workload := range after.Workloads {
+		if risk := hazardBeforeApproval(&workload); risk != "" && risk != hazardBeforeApproval(findWorkload(before, &workload)) {
+			w.add(w.names.ofWorkload(&workload), "Asks to start before the approval, although it may change data through %s", risk)
+		}
+	}
 }
 
 // findOutdatedJob warns of an upgrade that has changed the workloads, but not their migration. before can be nil.

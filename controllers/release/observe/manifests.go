@@ -10,6 +10,7 @@ import (
 	"slices"
 
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/util/sets"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/countersign/countersign/api/v1alpha2"
@@ -57,6 +58,9 @@ func (o *Observer) findOtherServices(ctx context.Context, w *world.World) error 
 				hasName := func(known world.Service) bool { return known.Name == svc.Name || known.Preview.Name == svc.Name }
 				if world.SelectorMatches(svc.Spec.Selector, podLabels) && !slices.ContainsFunc(w.Services, hasName) {
 					w.OtherServices[svc.Name] = svc.Spec.Selector
+					if svc.Spec.PublishNotReadyAddresses {
+						w.PeerServices = sets.List(sets.New(w.PeerServices...).Insert(svc.Name))
+					}
 				}
 			}
 		}

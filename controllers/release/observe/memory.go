@@ -51,6 +51,7 @@ type Memory struct {
 
 	// No watch reports the following objects, so their results are valid for a period of time.
 	autoscalers     advisory[[]world.Autoscaler]
+	accessModes     advisory[[]corev1.PersistentVolumeAccessMode]
 	isGone          advisory[bool]
 	isExclusive     advisory[bool]
 	dependencies    advisory[world.Dependency]

@@ -146,6 +146,7 @@ func (o *Observer) Read(ctx context.Context, rel *v1alpha2.Release, results []ch
 
 	// These reads are advisory, so no rollback waits for them. They need the colors and the hash of the revision.
 	o.findIneffectiveAutoscalers(ctx, &w)
+	o.readAccessModes(ctx, &w)
 	o.findPrunedObjects(ctx, &w)
 	o.readDependencies(ctx, &w)
 	o.findPrunedServices(ctx, &w)

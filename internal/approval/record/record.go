@@ -305,6 +305,8 @@ type Details struct {
 	Rule string `json:"rule,omitempty"`
 	// Reason is the comment on a veto.
 	Reason string `json:"reason,omitempty"`
+	// CodeHasRun is true if Pods or Jobs of the vetoed or abandoned revision had been started. Records from before version 0.6.0 lack it.
+	CodeHasRun bool `json:"codeHasRun,omitempty"`
 	// Candidate describes an abandoned revision.
 	Candidate *Candidate `json:"candidate,omitempty"`
 	// Overflow is true if there were too many records to store. The record then stands for all further events of its type.

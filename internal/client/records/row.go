@@ -136,6 +136,9 @@ func (row *Row) describeDetails(d *record.Details) {
 	row.To = d.Digest
 	row.Object = d.Name
 	row.Message = d.Reason
+	if d.CodeHasRun {
+		row.Message = strings.TrimPrefix(d.Reason+". Its code had already run, and may have changed data", ". ")
+	}
 	if d.Overflow {
 		row.Message = "There were too many records to store, so further events of this type have no record of their own"
 	}

@@ -53,7 +53,7 @@ type Workload struct {
 	v1alpha2.Workload
 	// Declared is the workload's entry in the Release. It is the zero value in the Spec of a stored revision.
 	Declared v1alpha2.WorkloadSpec
-	// Unread is true if the Objects lack its source. Its content then has only Kind, Name, Strategy, Source and Optional.
+	// Unread is true if the Objects lack its source. Its content then has only the fields that the Release declares.
 	Unread bool
 	// Replicas is the number of Pods, from the Release or else from the source. It is nil if neither is known.
 	Replicas *int32
@@ -119,6 +119,7 @@ func (o Objects) resolve(declared v1alpha2.WorkloadSpec, inline corev1.PodTempla
 	workload := Workload{
 		Workload: v1alpha2.Workload{
 			Kind: declared.Kind, Name: declared.Name, Strategy: declared.Strategy, Source: declared.Source, Optional: declared.Optional,
+			StartBeforeApproval: declared.StartBeforeApproval,
 		},
 		Declared: declared,
 		Unread:   true,
@@ -193,6 +194,7 @@ func (w *Workload) setContent(content v1alpha2.Workload) {
 	content.Strategy = w.Strategy
 	content.Source = w.Source
 	content.Optional = w.Optional
+	content.StartBeforeApproval = w.StartBeforeApproval
 	content.MinReadySeconds = cmp.Or(w.Declared.MinReadySeconds, content.MinReadySeconds)
 	w.Workload = content
 	w.Unread = false

@@ -27,7 +27,7 @@ func CopyAdoptedPods(c Candidate) Candidate {
 	switch {
 	case !c.MayChangeIdleColor():
 		allowance = adoption.Unchanged
-	case c.Status.Size == v1alpha2.PreviewSize || (c.in.StartsAfterApproval() && !hasStarted):
+	case c.Status.Size == v1alpha2.PreviewSize || (c.StartsAfterApproval() && !hasStarted):
 		allowance = adoption.WithoutPods
 	}
 

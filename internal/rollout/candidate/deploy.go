@@ -149,7 +149,7 @@ func (c *Candidate) writeTemplates(environment world.Environment) {
 		c.claimColor(world.Uniform(0), "")
 		return
 	}
-	if len(c.unresolvedTagsOfColor()) > 0 {
+	if len(c.unresolvedTagsOfColor()) > 0 && !c.StartsAfterApproval() {
 		tagsAreResolved := c.resolveTags(environment)
 		if !tagsAreResolved {
 			return

@@ -181,5 +181,8 @@ func (c *Candidate) inheritImages() {
 		}
 		return imageByContainer
 	})
+	if c.StartsAfterApproval() { // No Pod may have run, so a tag in that Deployment does not show that its image was imported.
+		images = slices.DeleteFunc(images, func(image string) bool { return !imageref.Parse(image).HasDigest })
+	}
 	c.addImages(images)
 }

@@ -98,7 +98,7 @@ func (c *Candidate) runNewInPlaceIfPermitted(permits Permits) {
 	}
 
 	isReadyToSwitch := c.Status.TestTime != nil && c.Status.Size == v1alpha2.FullSize && c.JobsDone()
-	startsWithApproval := c.in.StartsAfterApproval() && c.inPlaceMayPrecedeNextJob()
+	startsWithApproval := c.StartsAfterApproval() && c.inPlaceMayPrecedeNextJob()
 	for _, workload := range c.newInPlace() {
 		switch {
 		case isReadyToSwitch && c.takesOverTraffic(workload):
@@ -193,7 +193,7 @@ func (c *Candidate) AdviceOnDependencies() string {
 
 // adviceOnHeldWork names what cannot start before the approval.
 func (c *Candidate) adviceOnHeldWork() string {
-	if c.in.StartsAfterApproval() {
+	if c.StartsAfterApproval() {
 		return ""
 	}
 	var held []string

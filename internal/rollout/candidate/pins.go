@@ -29,7 +29,8 @@ import (
 //
 // A Job can fail: the cluster denies its Pod, or a user deletes or evicts it. A first Pod then resolves the tags of the color,
 // and the operator retries the Job for all other tags. Approvals promote no candidate with an unresolved tag. It still gets a digest,
-// because a break-glass request has to name one. But where nothing may start before the approval, it gets none (tagThatNeedsDigest).
+// because a break-glass request has to name one. A candidate with a hazard gets no first Pod, so the operator retries the Job
+// for all its tags. Where a policy or previewReplicas 0 forbids the start, the candidate gets no digest (tagThatNeedsDigest).
 
 // pinPodDelay is how long Kubernetes may fail to create or to schedule the Pod of such a Job. A ServiceAccount can arrive late.
 const pinPodDelay = 15 * time.Second
@@ -84,7 +85,7 @@ func (c *Candidate) needsPinJobs() bool {
 func (c *Candidate) isLeftToFirstPod(pod corev1.PodSpec) bool {
 	ofColor := c.unresolvedTagsOfColor()
 	others := slices.DeleteFunc(c.unresolvedTags(c.in.Spec), func(tag string) bool { return slices.Contains(ofColor, tag) })
-	return c.Status.PinJobFailed && !c.in.StartsAfterApproval() && !pullsAny(pod, others)
+	return c.Status.PinJobFailed && !c.StartsAfterApproval() && !pullsAny(pod, others)
 }
 
 func pullsAny(pod corev1.PodSpec, tags []string) bool {
@@ -154,9 +155,18 @@ func (c *Candidate) pinTags() {
 	if !isUnfinished || c.Status.PinJobFailed { // Each earlier result would cost a write of the status.
 		c.addImagesOfPinJobs(jobs)
 	}
+	c.keepImagesIfOnlySecretsChange()
 	c.runPinJobs()
 	if !c.awaitsFirstPinJobs() {
 		c.reportMovingTags()
+	}
+}
+
+// keepImagesIfOnlySecretsChange replaces the first Pod for a candidate that only changes Secrets, so that a failed Job does not delay it.
+func (c *Candidate) keepImagesIfOnlySecretsChange() {
+	lacksFirstPod := c.Status.PinJobFailed && c.Status.Digest == "" && c.Status.StartHazard != ""
+	if lacksFirstPod && c.Status.ChangesOnlySecrets {
+		c.addImages(c.promoted.Active.Images)
 	}
 }
 
@@ -169,8 +179,9 @@ func (c *Candidate) addImagesOfPinJobs(jobs []pinJob) {
 	if len(images) == 0 {
 		return
 	}
+	hasTagsInDeployment := c.StartsAfterApproval() && len(c.unresolvedTagsOfColor()) > 0 && c.environment().Runs(c.Status.RevisionHash)
 	c.addImages(images)
-	if c.Status.Digest != "" {
+	if c.Status.Digest != "" || (c.Status.PinJobFailed && hasTagsInDeployment) {
 		c.withdrawDigest()
 		c.out.RecordEvent(effect.EventCandidateDetected, fmt.Sprintf(
 			"The operator prepares revision %d, because a node has now reported the digest for an image tag. "+
@@ -204,14 +215,14 @@ func (c *Candidate) pinWhileWaiting() {
 }
 
 // tagThatNeedsDigest returns a tag without a digest that no Pod of the application may resolve, or is empty. An imported image is
-// no exception here.
+// no exception here. A hazard does not count, because the team has not asked for that delay.
 func (c *Candidate) tagThatNeedsDigest() string {
 	var spec resolved.Spec
 	switch {
 	case c.IsReinstating():
 	case approval.RequiresApprovalBeforeStart(c.in.Policies) != "":
 		spec = c.in.Spec
-	case c.in.StartsAfterApproval():
+	case c.in.HasNoPreviews():
 		spec.Workloads = c.in.Spec.BlueGreen()
 	}
 	if tags := imageref.MovingTags(spec, c.Status.Images); len(tags) > 0 {

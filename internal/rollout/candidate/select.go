@@ -106,6 +106,7 @@ func (c *Candidate) replaceCandidate() {
 		authors.Of(next).Inherit(authors.Of(replaced)).StoreIn(next)
 		next.Contributors = replaced.Contributors
 		next.StartedWorkloads = replaced.StartedWorkloads // It has no digest yet, so it ends them.
+		next.HasRun = replaced.HasRun && replaced.RevisionHash == next.RevisionHash
 		replacedConfig = authors.Versions(replaced.Config, replaced.Sources)
 	}
 	c.Status = next

@@ -23,7 +23,7 @@ func (c *Candidate) FullReplicas(workload string) int32 { return max(c.in.Replic
 //	15               Preview  10          Full  10, and the checks do not run again
 //	0                None      0          Full  10, and the checks run for the first time
 //
-// If a policy requires the approval before the start, the last row applies to each value of previewReplicas.
+// If a policy or a hazard requires the approval before the start, the last row applies to each value of previewReplicas.
 func (c *Candidate) DesiredReplicas(workload string) int32 {
 	if c.WaitsForApprovalToStart() {
 		return 0
@@ -52,7 +52,7 @@ func (c *Candidate) desiredPods() int32 { return c.environment().PodsAt(c.Desire
 
 // startsAsPreview reports whether spec.previewReplicas limits the Pods that the candidate has before its approval.
 func (c *Candidate) startsAsPreview() bool {
-	return c.in.Spec.Written.PreviewReplicas != nil && !c.in.StartsAfterApproval() && c.fullPods() > 0
+	return c.in.Spec.Written.PreviewReplicas != nil && !c.StartsAfterApproval() && c.fullPods() > 0
 }
 
 // chooseSize sets the size with which the candidate waits for its approval. See DesiredReplicas for an example.
@@ -66,7 +66,7 @@ func (c *Candidate) chooseSize(environment world.Environment) {
 	mayShrink := hasPreviews && !cand.KeepsFullSize && !c.IsReinstating()
 	switch {
 	case cand.Size == v1alpha2.FullSize && !mayShrink:
-	case c.in.StartsAfterApproval():
+	case c.StartsAfterApproval():
 		c.resetToUnstarted()
 	case !hasPreviews || runsAsPrevious:
 		c.growToFullSize()

@@ -101,6 +101,7 @@ func (t *tracker) enqueueVetoes() {
 			id += "/reason"
 		}
 		details := record.Details{Digest: cand.Digest, Rule: cmp.Or(vote.Rule, record.RuleOfAuthors), Reason: vote.VetoReason}
+		details.CodeHasRun = cand.HasRun
 		t.enqueueUnlessRepeated(record.TypeVeto, vote.User+"/"+id, vote.User, details)
 	}
 }
@@ -119,7 +120,7 @@ func (t *tracker) enqueueAbandonment() {
 	}
 	authors := authorsAndContributors(cand)
 	r := t.newRecord(record.TypeAbandonment, fmt.Sprint(record.TypeAbandonment, "/", cand.Digest))
-	r.Details = &record.Details{Digest: cand.Digest, Candidate: &record.Candidate{
+	r.Details = &record.Details{Digest: cand.Digest, CodeHasRun: cand.HasRun, Candidate: &record.Candidate{
 		RevisionNumber: cand.RevisionNumber,
 		Version:        cand.Version,
 		Images:         limitImages(imagesOf(t.in.StoredRevision(cand.Digest))),

@@ -98,6 +98,9 @@ func (g *Gate) waitForPreparation() *effect.Wait {
 	switch {
 	case !g.candidateIsPrepared():
 		return cmp.Or(g.candidate.WaitBeforeDeploying(), g.candidate.WaitForFirstPinJobs(), g.waitForDeployment())
+	case g.AwaitsStrategy():
+		wait, _ := g.candidate.WaitForStrategy()
+		return wait
 	case g.AwaitsImageDigests():
 		return g.candidate.WaitForUnresolvedTag()
 	case !g.in.CopiesAreUsable(cand.Config):

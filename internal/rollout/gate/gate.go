@@ -125,6 +125,9 @@ func CountVotes(in *world.World, services traffic.Services, revisions promoted.R
 		g.approvals = fmt.Sprintf("%d/%d", g.Verdict.Filled, g.Verdict.Total)
 	}
 	g.wakeForVotes(cand.Status)
+	if wait, isFault := cand.WaitForStrategy(); isFault && g.AwaitsStrategy() && cand.MayContinue() {
+		g.out.Report(effect.Blocker, wait)
+	}
 	return g
 }
 
@@ -260,12 +263,17 @@ func (g *Gate) PromotionReason() v1alpha2.SwitchReason {
 		if !g.candidate.MayBeVetoed() {
 			return v1alpha2.SwitchReinstate
 		}
-	case isApproved && !g.awaitsBreakGlassReview() && !g.candidate.HasUnresolvedTag():
+	case isApproved && g.approvalsCanOpen():
 		return v1alpha2.SwitchPromote
 	case g.BreakGlass != nil && g.Verdict.BreakGlassHelps() && g.canHoldReview():
 		return v1alpha2.SwitchBreakGlass
 	}
 	return ""
+}
+
+// approvalsCanOpen is false while the candidate lacks something that only break-glass does without.
+func (g *Gate) approvalsCanOpen() bool {
+	return !g.awaitsBreakGlassReview() && !g.candidate.HasUnresolvedTag() && !g.candidate.NeedsStrategy()
 }
 
 // awaitsBreakGlassReview reports whether approvals wait for the review of a use of break-glass. A use for the candidate itself

@@ -56,8 +56,9 @@ func (g *Gate) waitsForPolicies() (waits []*effect.Wait) {
 	if g.awaitsBreakGlassReview() {
 		waits = append(waits, g.WaitForReview())
 	}
-	if len(waits) == 0 {
-		waits = append(waits, effect.WaitFor("the candidate's digest")) // The policies require nothing else.
+	if len(waits) == 0 { // The policies require nothing else.
+		strategy, _ := g.candidate.WaitForStrategy()
+		waits = append(waits, cmp.Or(strategy, effect.WaitFor("the candidate's digest")))
 	}
 	return waits
 }

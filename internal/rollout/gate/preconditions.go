@@ -134,5 +134,5 @@ func (g *Gate) UnmetPrecondition() *v1alpha2.PreconditionStatus {
 // awaitsOnlyRepeatedYes reports whether the gate would be open, if this process had received the answers that the status has.
 func (g *Gate) awaitsOnlyRepeatedYes() bool {
 	allSaidYes := len(g.preconditions) > 0 && g.UnmetPrecondition() == nil
-	return g.Verdict.Reason == v1alpha2.ReasonPreconditionNotMet && allSaidYes && !g.awaitsBreakGlassReview()
+	return g.Verdict.Reason == v1alpha2.ReasonPreconditionNotMet && allSaidYes && g.approvalsCanOpen()
 }

@@ -16,7 +16,7 @@ import (
 // self-test, because a new leader has not run it yet. Otherwise, each restart of the operator would stop approved Pods. For the
 // same reason, it does not wait until that leader has reevaluated the preconditions.
 func IsClosedForPods(in *world.World, services traffic.Services, revisions promoted.Revisions, cand candidate.Candidate) bool {
-	if cand.Status == nil || !in.StartsAfterApproval() {
+	if cand.Status == nil || !cand.StartsAfterApproval() {
 		return false
 	}
 	g := CountVotes(in, services, revisions, cand)

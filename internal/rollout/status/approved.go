@@ -10,6 +10,7 @@ import (
 	"github.com/countersign/countersign/api/v1alpha2"
 	"github.com/countersign/countersign/internal/approval"
 	"github.com/countersign/countersign/internal/approval/authors"
+	"github.com/countersign/countersign/internal/rollout/effect"
 	"github.com/countersign/countersign/internal/rollout/text"
 	"github.com/countersign/countersign/internal/summary"
 	"github.com/countersign/countersign/internal/text/wording"
@@ -38,9 +39,12 @@ func (r *report) approvedCondition() condition {
 	case r.Gate.PromotionReason() == v1alpha2.SwitchReinstate:
 		return conditionTrue(v1alpha2.ReasonReinstated,
 			r.status.RolledBack.RequestedBy+" reinstates this revision, which was approved before")
-	case r.Gate.IsRolledBack() && !r.keepsReasonAfterRollback():
+	case r.Gate.IsRolledBack() && !r.keepsReasonOfVerdict():
 		return conditionFalse(v1alpha2.ReasonRolledBack,
 			"The candidate was rolled back, so approvals cannot promote it again. status.history has its approvers")
+	case r.Gate.Output().FirstWait(effect.Blocker) != nil && !r.keepsReasonOfVerdict():
+		return conditionFalse(v1alpha2.ReasonStrategyRequired,
+			text.Sentences("Approvals cannot promote the candidate, because a workload needs a strategy", r.breakGlassMessage()))
 	case r.Gate.PromotionReason() == v1alpha2.SwitchBreakGlass:
 		request := r.Gate.BreakGlass
 		return conditionTrue(v1alpha2.ReasonBreakGlass,
@@ -74,8 +78,8 @@ func (r *report) approvedCondition() condition {
 	return conditionFalse(verdict.Reason, text.Sentences(r.blockedMessage(), r.breakGlassMessage()))
 }
 
-// keepsReasonAfterRollback is true for a veto, which prevents a reinstatement, and for NoPolicy, which the admission policies read.
-func (r *report) keepsReasonAfterRollback() bool {
+// keepsReasonOfVerdict is true for a veto, which prevents a reinstatement, and for NoPolicy, which the admission policies read.
+func (r *report) keepsReasonOfVerdict() bool {
 	return r.Gate.Verdict.Reason == v1alpha2.ReasonRejected || r.Gate.Verdict.Reason == v1alpha2.ReasonNoPolicy
 }
 

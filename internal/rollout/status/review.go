@@ -100,6 +100,9 @@ func summarize(before, after *revision.Stored, inputs summaryInputs) []string {
 	if more := len(changes) - maxReviewChanges; more > 0 {
 		lines = append(lines, wording.Plural(more, "more change")+" not shown. Read the full diff")
 	}
+	if inputs.Facts.HasRun {
+		lines = append(lines, summary.CodeHasRun)
+	}
 
 	for i, line := range lines {
 		lines[i] = wording.Shorten(wording.OneLine(line), maxReviewLine)

@@ -119,7 +119,7 @@ func (r *report) describeRollout(source world.Source, stalledSince int64) (state
 // act first. Flux reads the same fields as kubectl, and would undo the upgrade at its timeout, which is shorter than an observation.
 // Helm itself skips paused Deployments.
 func (r *report) awaitsStartAfterObservation(source world.Source) bool {
-	return !r.in.StartsAfterApproval() && !r.in.Spec.Written.Paused && !source.IsOfFlux
+	return !r.Candidate.StartsAfterApproval() && !r.in.Spec.Written.Paused && !source.IsOfFlux
 }
 
 // In phasesThatDelayCandidates, a new template waits for something else than its own start.

@@ -164,6 +164,7 @@ func (r *report) firstBlocker() *effect.Wait {
 		r.OfPromoted.FirstWait(effect.Blocker),
 		r.Traffic.Output().FirstWait(effect.Blocker),
 		r.Candidate.Output().FirstWait(effect.Blocker),
+		r.Gate.Output().FirstWait(effect.Blocker),
 	)
 }
 
@@ -215,7 +216,7 @@ func (r *report) phaseOfCandidate(cand *v1alpha2.CandidateStatus) v1alpha2.Phase
 		return v1alpha2.PhasePaused
 	case r.Candidate.GateIsOpenForJob || r.Candidate.JobRuns():
 		return v1alpha2.PhaseRunningJobs
-	case r.Gate.AwaitsImageDigests():
+	case r.Gate.AwaitsImageDigests() || r.Gate.AwaitsStrategy():
 		return v1alpha2.PhasePreparing // approvals would be for a digest that is about to change
 	case r.Candidate.IsRunningJobs():
 		return v1alpha2.PhaseAwaitingApproval // the gate has closed between two Jobs

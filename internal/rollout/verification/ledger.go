@@ -70,7 +70,7 @@ func (v *Verifier) recordApprovedContent(gateIsClosed bool) {
 	if cand == nil || cand.Digest == "" || cand.Halted != nil || gateIsClosed {
 		return
 	}
-	if v.in.StartsAfterApproval() && cand.Size == v1alpha2.FullSize {
+	if v.in.StartsAfterApproval(cand) && cand.Size == v1alpha2.FullSize {
 		for _, deployment := range v.in.NewestEnvironment(cand.Color) {
 			v.record(deployment.Slot.Workload, cand.RevisionHash, v1alpha2.ContentApproved)
 		}

@@ -12,6 +12,7 @@ package world
 import (
 	"time"
 
+	corev1 "k8s.io/api/core/v1"
 	"k8s.io/utils/ptr"
 
 	"github.com/countersign/countersign/api/v1alpha2"
@@ -63,6 +64,9 @@ type Inputs struct {
 	CheckTemplates map[string]*v1alpha2.CheckTemplate
 	// ChangeCauses are the distinct annotations kubernetes.io/change-cause of the Release, and of its sources.
 	ChangeCauses []string
+	// AccessModes are those of the PersistentVolumeClaims that decide whether a workload needs a strategy. A claim that does not exist
+	// has none, and one that is unread has no entry.
+	AccessModes map[string][]corev1.PersistentVolumeAccessMode
 	// Application has the workloads that come with the Release, but do not belong to it.
 	Application Application
 }
@@ -145,6 +149,8 @@ type Routing struct {
 	OrphanedServices []Service
 	// OtherServices has the selector of each Service that matches a Deployment of the spec, but that the Release does not switch.
 	OtherServices map[string]map[string]string
+	// PeerServices names those of them with publishNotReadyAddresses.
+	PeerServices []string
 	// WorkloadBesideAdopted names another workload that a Service selects together with the adopted Pods, or is empty.
 	WorkloadBesideAdopted string
 	// UnusedPreviews are preview Services that the Release no longer needs.
@@ -279,15 +285,6 @@ type Authors struct {
 	Known bool
 	// Why they are not known. Empty if they are.
 	Why string
-}
-
-// StartsAfterApproval reports whether a candidate may have Pods and Jobs only while the gate is open. Without
-// colors, a candidate has no Pods at all.
-func (w *World) StartsAfterApproval() bool {
-	if !w.HasColors() {
-		return false
-	}
-	return ptr.Deref(w.Spec.Written.PreviewReplicas, 1) == 0 || approval.RequiresApprovalBeforeStart(w.Policies) != ""
 }
 
 // AbortDelaySeconds is spec.abortScaleDownDelaySeconds. With its default and that of terminationGracePeriodSeconds, even

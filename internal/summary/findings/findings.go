@@ -16,13 +16,13 @@ import (
 	"slices"
 	"strings"
 
-	corev1 "k8s.io/api/core/v1"
 	"k8s.io/utils/ptr"
 
 	"github.com/countersign/countersign/api/v1alpha2"
 	"github.com/countersign/countersign/internal/approval"
 	"github.com/countersign/countersign/internal/revision/resolved"
 	"github.com/countersign/countersign/internal/text/wording"
+	"github.com/countersign/countersign/internal/workload/hazard"
 	"github.com/countersign/countersign/internal/workload/hook"
 )
 
@@ -59,7 +59,7 @@ func Of(s Input) []Finding {
 		ofColors = slices.Concat(ofColors,
 			sharedVolumeClaim(workload),
 			recreateStrategy(workload),
-			s.earlyInitContainer(workload),
+			s.delayedStart(workload),
 			unusedSurge(workload),
 		)
 	}
@@ -102,14 +102,13 @@ func recreateStrategy(workload resolved.Workload) []Finding {
 
 // A single Pod can block a volume. People would notice that only with the second revision.
 func sharedVolumeClaim(workload resolved.Workload) []Finding {
-	volumes := workload.Template.Spec.Volumes
-	i := slices.IndexFunc(volumes, func(volume corev1.Volume) bool { return volume.PersistentVolumeClaim != nil })
-	if i < 0 {
+	claims := hazard.Claims(&workload.Template.Spec)
+	if len(claims) == 0 {
 		return nil
 	}
 	return []Finding{{
 		ID:          "VolumeClaim",
-		Problem:     "Both colors use PersistentVolumeClaim " + volumes[i].PersistentVolumeClaim.ClaimName + " at the same time",
+		Problem:     "Both colors use PersistentVolumeClaim " + claims[0] + " at the same time",
 		Advice:      "With access mode ReadWriteOncePod, the next revision could not start (docs/concepts/comparison.md)",
 		OnlyAtWrite: true,
 	}}
@@ -148,17 +147,17 @@ func (s Input) missingOverlap() []Finding {
 	}}
 }
 
-func (s Input) earlyInitContainer(workload resolved.Workload) []Finding {
-	initContainers := workload.Template.Spec.InitContainers
-	i := slices.IndexFunc(initContainers, func(c corev1.Container) bool { return c.RestartPolicy == nil }) // others are sidecars
-	if i < 0 || ptr.Deref(s.Spec.Written.PreviewReplicas, 1) == 0 || !approval.StartsEarly(s.Policies) {
+// delayedStart tells the author who adds a hazard that candidates lose their preview.
+func (s Input) delayedStart(workload resolved.Workload) []Finding {
+	_, risk := hazard.DelayingStart([]v1alpha2.Workload{workload.Workload})
+	if risk == "" || ptr.Deref(s.Spec.Written.PreviewReplicas, 1) == 0 || !approval.StartsEarly(s.Policies) {
 		return nil
 	}
 	return []Finding{{
-		ID:               "InitContainer/" + initContainers[i].Name,
-		Problem:          "Init container " + initContainers[i].Name + " runs before a candidate is approved",
-		Advice:           "If it changes data, set spec.previewReplicas: 0 in the Release",
-		OnlyForCandidate: true,
+		ID:          "DelayedStart/" + workload.Name,
+		Problem:     "Candidates start after the approval, because workload " + workload.Name + " may change data through " + risk,
+		Advice:      "If that is harmless, set startBeforeApproval: true in " + workload.Declared.Field + " of the Release",
+		OnlyAtWrite: true,
 	}}
 }
 
