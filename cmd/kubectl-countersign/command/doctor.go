@@ -103,6 +103,9 @@ func readInstallation(ctx context.Context, s *session.Session, operatorNamespace
 	if installed.Others, err = s.Others(ctx, w); err != nil {
 		return nil, err
 	}
+	if installed.Manifests, err = s.Manifests(ctx); err != nil {
+		return nil, err
+	}
 	var deleted []v1alpha2.Release
 	if len(args) == 0 {
 		if deleted, err = s.DeletedReleases(ctx); err != nil {

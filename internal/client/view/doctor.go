@@ -41,6 +41,8 @@ type Installation struct {
 	Unlabeled bool
 	// Releases are those of Namespace, or the one that the user named.
 	Releases []v1alpha2.Release
+	// Manifests are the objects that the Releases depend on.
+	Manifests Manifests
 	// Endpoints has an entry for each of the Releases.
 	Endpoints []Endpoints
 	// Others is nil if no policy covers Namespace.
@@ -147,6 +149,7 @@ func CheckupOf(installed *Installation) Checkup {
 		c.checkEndpoints(installed.Namespace, compared)
 	}
 	c.listWarnings(installed.Releases)
+	c.checkHazards(installed)
 	c.checkRecordStore(installed.Records)
 	c.checkLogin(installed)
 	c.checkGroups(installed)
