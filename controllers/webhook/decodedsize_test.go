@@ -17,7 +17,9 @@ import (
 )
 
 func TestDecodedSizeOfReviews(t *testing.T) {
-	update := func(object string) string { return `{"request":{"object":` + object + `,"oldObject":` + object + `}}` }
+	update := func(object string) string {
+		return `{"request":{"uid":"n1","object":` + object + `,"oldObject":` + object + `}}`
+	}
 	withContainers := func(items string) string {
 		return update(`{"spec":{"template":{"spec":{"containers":[` + items + `{}]}}}}`)
 	}
@@ -27,14 +29,15 @@ func TestDecodedSizeOfReviews(t *testing.T) {
 		body    string
 		status  int
 		isLarge bool
+		denied  bool
 	}{
-		"ordinary Deployment":          {withContainers(`{"name":"app"},`), http.StatusOK, false},
-		"10,000 variables":             {withContainers(variables), http.StatusOK, true},
-		"1 MiB of JSON in a ConfigMap": {update(`{"data":{"a":"` + strings.Repeat("{},", 350_000) + `"}}`), http.StatusOK, true},
-		"short but dense":              {withContainers(strings.Repeat("{},", 3000)), http.StatusOK, true},
-		"sec/972 empty containers":     {withContainers(strings.Repeat("{},", 200_000)), http.StatusRequestEntityTooLarge, false},
-		"one oversized object":         {`{"request":{"object":[` + strings.Repeat("0,", 50_000) + `0]}}`, http.StatusRequestEntityTooLarge, false},
-		"sec/970 YAML":                 {aliases, http.StatusBadRequest, false},
+		"ordinary Deployment":          {withContainers(`{"name":"app"},`), http.StatusOK, false, false},
+		"10,000 variables":             {withContainers(variables), http.StatusOK, true, false},
+		"1 MiB of JSON in a ConfigMap": {update(`{"data":{"a":"` + strings.Repeat("{},", 350_000) + `"}}`), http.StatusOK, true, false},
+		"short but dense":              {withContainers(strings.Repeat("{},", 3000)), http.StatusOK, true, false},
+		"sec/972 empty containers":     {withContainers(strings.Repeat("{},", 200_000)), http.StatusOK, false, true},
+		"one oversized object":         {`{"request":{"object":[` + strings.Repeat("0,", 50_000) + `0]}}`, http.StatusOK, false, true},
+		"sec/970 YAML":                 {aliases, http.StatusBadRequest, false, false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			shared := newLimiter(0, 1)
@@ -46,13 +49,16 @@ func TestDecodedSizeOfReviews(t *testing.T) {
 				}
 				return admission.Allowed("")
 			})
-			handler := shared.withOwnSmall(1).limit(limitDecodedSize(&admission.Webhook{Handler: decode}))
+			handler := shared.withOwnSmall(1).limit(endpoint{handler: decode, operator: operator})
 			request := httptest.NewRequestWithContext(t.Context(), http.MethodPost, DeploymentPath, strings.NewReader(test.body))
 			request.Header.Set("Content-Type", "application/json")
 			response := httptest.NewRecorder()
 			memsizetest.ExpectAtMost(t, maxDecodedRequest, func() { handler.ServeHTTP(response, request) })
 			if response.Code != test.status || isLarge != test.isLarge {
 				t.Errorf("got status %d and large=%t, want %d and %t", response.Code, isLarge, test.status, test.isLarge)
+			}
+			if denied := strings.Contains(response.Body.String(), "too large for Countersign"); denied != test.denied {
+				t.Errorf("got the response %s, want denied=%t", response.Body, test.denied)
 			}
 		})
 	}
@@ -66,9 +72,9 @@ func TestLargeReviewsShareTheirMemory(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	for items, want := range map[int]int{100: http.StatusOK, 10_000: http.StatusServiceUnavailable} {
-		body := strings.NewReader(`{"a":[` + strings.Repeat("0,", items) + `0]}`)
+		body := strings.NewReader(`{"request":{"object":[` + strings.Repeat("0,", items) + `0]}}`)
 		response := httptest.NewRecorder()
-		handler := limitDecodedSize(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
+		handler := endpoint{handler: admission.HandlerFunc(HandleBudget), operator: operator}
 		handler.ServeHTTP(response, httptest.NewRequestWithContext(ctx, http.MethodPost, Path, body))
 		if response.Code != want {
 			t.Errorf("%d items: got status %d, want %d", items, response.Code, want)

@@ -30,17 +30,19 @@ func TestTheDeletionOfASource(t *testing.T) {
 	for name, tc := range map[string]struct {
 		source            string
 		dryRun, isUnbound bool
+		isInvented        bool
 		deletionTimestamp *metav1.Time
 		want, warning     string
 	}{
-		"an optional workload":   {source: "api", want: recorded, warning: "Deployment api keeps running until"},
-		"before its promotion":   {source: "admin", want: recorded},
-		"the role is not bound":  {source: "admin", isUnbound: true, want: none},
-		"a dry run":              {source: "api", dryRun: true, want: none, warning: "Deployment api keeps running until"},
-		"it terminates already":  {source: "admin", deletionTimestamp: new(metav1.Now()), want: none},
-		"a required workload":    {source: "shop", want: none, warning: "Deployment shop keep running, because Release shop still names it"},
-		"the name of a CronJob":  {source: "report", want: none},
-		"it is no longer listed": {source: "former", want: none},
+		"an optional workload":       {source: "api", want: recorded, warning: "Deployment api keeps running until"},
+		"before its promotion":       {source: "admin", want: recorded},
+		"the role is not bound":      {source: "admin", isUnbound: true, want: none},
+		"sec/991 an invented review": {source: "admin", isInvented: true, want: none},
+		"a dry run":                  {source: "api", dryRun: true, want: none, warning: "Deployment api keeps running until"},
+		"it terminates already":      {source: "admin", deletionTimestamp: new(metav1.Now()), want: none},
+		"a required workload":        {source: "shop", want: none, warning: "Deployment shop keep running, because Release shop still names it"},
+		"the name of a CronJob":      {source: "report", want: none},
+		"it is no longer listed":     {source: "former", want: none},
 	} {
 		t.Run(name, func(t *testing.T) {
 			rel := &v1alpha2.Release{}
@@ -69,7 +71,11 @@ func TestTheDeletionOfASource(t *testing.T) {
 			req.OldObject.Raw = encoded(t, &appsv1.Deployment{ObjectMeta: metav1.ObjectMeta{
 				Name: tc.source, UID: "u1", DeletionTimestamp: tc.deletionTimestamp, Labels: map[string]string{v1alpha2.TemplateOfLabel: "shop"},
 			}})
-			response := w.handleDeletion(t.Context(), req)
+			ctx := fromAPIServer(t)
+			if tc.isInvented {
+				ctx = t.Context()
+			}
+			response := w.handleDeletion(ctx, req)
 
 			warning := strings.Join(response.Warnings, "\n")
 			if !response.Allowed || !strings.Contains(warning, tc.warning) || (warning == "") != (tc.warning == "") {

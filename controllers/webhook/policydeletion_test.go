@@ -31,6 +31,7 @@ func TestTheDeletionOfAPolicy(t *testing.T) {
 		"ann bob:later":       `["bob"]`,
 		"ann gc:terminating":  `["ann"]`,
 		"ann bob:invented":    `["ann"]`,
+		"ann:invented":        `[]`,
 		"ann b c d e f":       `["" "ann" "b" "c" "d"]`,
 		"ann:without-storage": `[]`,
 	} {
@@ -46,13 +47,14 @@ func TestTheDeletionOfAPolicy(t *testing.T) {
 				user, special, _ := strings.Cut(request, ":")
 				w := &PolicyWebhook{Live: cluster, Writer: cluster, Namespace: "system", Signer: signer, Verifier: verifier, Cluster: "c", Now: noon}
 				sent := policy.DeepCopy()
+				ctx := fromAPIServer(t)
 				switch special {
 				case "later":
 					w.Now = func() time.Time { return noon().Add(2 * time.Minute) }
 				case "terminating":
 					sent.DeletionTimestamp = new(metav1.Now())
 				case "invented":
-					sent.UID = "u2"
+					ctx = t.Context()
 				case "without-storage":
 					w.Namespace = "other"
 				}
@@ -60,7 +62,7 @@ func TestTheDeletionOfAPolicy(t *testing.T) {
 				req.DryRun = new(special == "dry-run")
 				req.UserInfo.Username = account + user
 				req.OldObject.Raw = encoded(t, sent)
-				if response := w.Handle(t.Context(), req); !response.Allowed {
+				if response := w.Handle(ctx, req); !response.Allowed {
 					t.Fatalf("%s is denied: %+v", request, response.Result)
 				}
 			}

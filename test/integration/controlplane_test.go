@@ -62,13 +62,16 @@ func startPolicyPlane(t framework.T) *controlPlane {
 }
 
 // startOperatorPlane starts a complete installation, with the controllers of Kubernetes and simulated nodes.
-func startOperatorPlane(t framework.T) *controlPlane {
+func startOperatorPlane(t framework.T) *controlPlane { return startOperatorPlaneWith(t, nil, nil) }
+
+// startOperatorPlaneWith is startOperatorPlane with more flags for the API server, and for the operator and the webhook.
+func startOperatorPlaneWith(t framework.T, apiServerArgs, args []string) *controlPlane {
 	plane := startEmptyPlane(t, local.Options{
 		FakeNodes: 2,
 		// OpenShift enables this plugin, which requires more permissions to set owner references.
-		APIServerArgs: []string{"--enable-admission-plugins=NodeRestriction,OwnerReferencesPermissionEnforcement"},
+		APIServerArgs: append(apiServerArgs, "--enable-admission-plugins=NodeRestriction,OwnerReferencesPermissionEnforcement"),
 	})
-	plane.cluster.Install(t, framework.InstallOptions{})
+	plane.cluster.Install(t, framework.InstallOptions{Args: args})
 	plane.extendWebhookTimeouts(t)
 	plane.awaitPolicies(t)
 	plane.denials = &denialLog{cluster: plane.cluster, offsets: map[string]int64{}}

@@ -58,7 +58,7 @@ func (s wholeChart) bindDeletionRecorder(t *testing.T) {
 }
 
 func TestWhoeverDeletesAnOptionalWorkloadIsAnAuthor(t *testing.T) {
-	exclusivePool.join(t)
+	authenticatedPool.join(t)
 	const release = `release: {services: [{name: shop}, {name: api}], workloads: [{name: shop}, {name: api, optional: true},
 		{name: report, kind: CronJob, optional: true}, {name: cleanup, kind: CronJob, optional: true}]}`
 	const schedule = `spec: {schedule: "0 0 1 1 *",

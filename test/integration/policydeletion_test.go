@@ -18,7 +18,7 @@ import (
 )
 
 func TestTheRecordOfADeletedPolicyNamesTheUser(t *testing.T) {
-	exclusivePool.join(t) // alice may delete all policies
+	authenticatedPool.join(t) // alice may delete all policies
 	s := openShop(t)
 	named := metav1.ObjectMeta{Name: s.Namespace}
 	s.Create(t, &rbacv1.ClusterRole{ObjectMeta: named, Rules: []rbacv1.PolicyRule{{
@@ -30,26 +30,6 @@ func TestTheRecordOfADeletedPolicyNamesTheUser(t *testing.T) {
 	})
 	admin := s.Client(t, framework.Admin)
 	alice := s.Client(t, "alice")
-	awaitRecord := func(name string, isDeleted bool) (found *auditrecord.Record) {
-		t.Helper()
-		framework.Eventually(t, "the policy has its record", func() error {
-			var stored v1alpha2.AuditRecordList
-			if err := admin.List(t.Context(), &stored); err != nil {
-				return err
-			}
-			for _, o := range stored.Items {
-				line, err := auditrecord.Unpack(o.Data)
-				framework.Must(t, err)
-				found, err = auditrecord.Parse(line)
-				framework.Must(t, err)
-				if found.Control != nil && found.Control.Name == name && (found.Control.Policy == nil) == isDeleted {
-					return nil
-				}
-			}
-			return fmt.Errorf("none of %d records is about %s", len(stored.Items), name)
-		})
-		return found
-	}
 
 	for way, remove := range map[string]func(client.Object) error{
 		"one": func(policy client.Object) error { return alice.Delete(t.Context(), policy) },
@@ -62,10 +42,31 @@ func TestTheRecordOfADeletedPolicyNamesTheUser(t *testing.T) {
 	} {
 		policy := framework.NewPolicy(s.Namespace + "-" + way)
 		framework.Must(t, admin.Create(t.Context(), policy))
-		awaitRecord(policy.Name, false)
+		s.awaitPolicyRecord(t, policy.Name, false)
 		framework.Eventually(t, "alice deletes the policy", func() error { return remove(policy) })
-		if got := awaitRecord(policy.Name, true); !slices.Equal(got.By, []string{email("alice")}) || got.UnknownPerson {
+		if got := s.awaitPolicyRecord(t, policy.Name, true); !slices.Equal(got.By, []string{email("alice")}) || got.UnknownPerson {
 			t.Errorf("%s: the record names %q, and a person is unknown: %t", way, got.By, got.UnknownPerson)
 		}
 	}
+}
+
+func (s *shop) awaitPolicyRecord(t *testing.T, name string, isDeleted bool) (found *auditrecord.Record) {
+	t.Helper()
+	framework.Eventually(t, "the policy has its record", func() error {
+		var stored v1alpha2.AuditRecordList
+		if err := s.Client(t, framework.Admin).List(t.Context(), &stored); err != nil {
+			return err
+		}
+		for _, o := range stored.Items {
+			line, err := auditrecord.Unpack(o.Data)
+			framework.Must(t, err)
+			found, err = auditrecord.Parse(line)
+			framework.Must(t, err)
+			if found.Control != nil && found.Control.Name == name && (found.Control.Policy == nil) == isDeleted {
+				return nil
+			}
+		}
+		return fmt.Errorf("none of %d records is about %s", len(stored.Items), name)
+	})
+	return found
 }
