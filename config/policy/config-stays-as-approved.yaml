@@ -14,9 +14,9 @@
 #
 # The Secrets in which the operator stores hooks have the label of copies too.
 #
-# The webhook records who changes other ConfigMaps and Secrets, the ports of Services, and hook Jobs, with one signed
-# entry for each change. Anyone who can connect to it can get such entries. So a user can add only one entry, which
-# must have their own name.
+# The webhook records who changes other ConfigMaps and Secrets, the ports of Services, hook Jobs and ApprovalPolicies,
+# with one signed entry for each change. Anyone who can connect to it can get such entries. So a user can add only one
+# entry, which must have their own name.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -46,12 +46,17 @@ spec:
       operations: [CREATE, UPDATE, DELETE]
       resources: [controllerrevisions]
       scope: Namespaced
+    - apiGroups: [countersign.dev]
+      apiVersions: ["*"]
+      operations: [CREATE, UPDATE]
+      resources: [approvalpolicies]
+      scope: Cluster
   matchConditions:
   # A DaemonSet copies its labels to its own ControllerRevisions, so only the name counts for these.
-  # Of a Service or Job, this policy guards only the receipts.
+  # Of a Service, a Job or an ApprovalPolicy, this policy guards only the receipts.
   - name: is-guarded
     expression: >-
-      request.resource.resource in ['services', 'jobs'] ? object.metadata.?annotations[?'receipts.countersign.dev/config-authors'].orValue('') !=
+      request.resource.resource in ['services', 'jobs', 'approvalpolicies'] ? object.metadata.?annotations[?'receipts.countersign.dev/config-authors'].orValue('') !=
       (oldObject == null ? '' : oldObject.metadata.?annotations[?'receipts.countersign.dev/config-authors'].orValue('')) :
       request.resource.resource == 'controllerrevisions' ? [object, oldObject].exists(o, o != null &&
       (o.metadata.?name.orValue('') + o.metadata.?generateName.orValue('')).contains('.countersign-revision')) :
@@ -61,7 +66,7 @@ spec:
   # The webhook reviews the objects of a backup.
   - name: no-restore
     expression: >-
-      request.operation != 'CREATE' || ['velero.io/restore-name', 'countersign.dev/release'].exists(k,
+      request.operation != 'CREATE' || request.resource.resource == 'approvalpolicies' || ['velero.io/restore-name', 'countersign.dev/release'].exists(k,
       !(k in object.metadata.?labels.orValue({}))) ||
       !authorizer.group('countersign.dev').resource('releases').check('restore').allowed()
   variables:
@@ -133,7 +138,7 @@ spec:
       'receipts.countersign.dev/config-authors from your manifest'
   - expression: >-
       !('countersign.dev/release' in variables.oldLabels || 'countersign.dev/release' in variables.newLabels) ||
-      request.userInfo.username == variables.operator || request.resource.resource in ['services', 'jobs'] ||
+      request.userInfo.username == variables.operator || request.resource.resource in ['services', 'jobs', 'approvalpolicies'] ||
       variables.controllers.exists(c, c == request.userInfo.username) || variables.harmless
     messageExpression: >-
       variables.name.endsWith('.countersign-hook') ?

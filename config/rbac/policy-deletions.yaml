@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 
 # The webhook signs here who deletes an ApprovalPolicy, and the operator moves that name to the AuditRecord. Without this
-# ConfigMap, that user is unknown.
+# ConfigMap or without --webhook-client-ca, that user is unknown.
 apiVersion: v1
 kind: ConfigMap
 metadata:

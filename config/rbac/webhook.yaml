@@ -90,8 +90,8 @@ subjects:
   namespace: countersign-system
   name: countersign-webhook
 ---
-# This role lets the webhook record who deletes an optional workload. The webhook has to trust its caller for that. So bind the role only if
-# nothing but the API server can reach the webhook (docs/getting-started/installation.md#network-policies-and-cni), and use a ClusterRoleBinding.
+# This role lets the webhook record who deletes an optional workload. It has an effect only with a ClusterRoleBinding, and only if the
+# API server authenticates to the webhook (docs/getting-started/installation.md#deletion-recorder).
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:

@@ -157,7 +157,7 @@ webhooks:
     resources: [deployments]
     scope: Namespaced
 # This webhook records who changes ConfigMaps and Secrets, in namespaces with the label below. It
-# denies nothing. If it does not answer, the API server accepts the change, and the author is unknown.
+# denies only what it cannot read. If it does not answer, the API server accepts the change, and the author is unknown.
 - name: config-authors.countersign.dev
   admissionReviewVersions: [v1]
   clientConfig:

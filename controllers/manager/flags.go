@@ -102,7 +102,8 @@ func (o *Options) BindFlags(flags *flag.FlagSet) {
 			"empty means the Service of the webhook")
 	flags.StringVar(&o.clientCA, "webhook-client-ca", "",
 		"file with the CA of the client certificates that webhook callers must present. "+
-			"First configure the API server to present one (kubeConfigFile in its AdmissionConfiguration); empty allows all callers")
+			"It must sign only those of the API server (kubeConfigFile in its AdmissionConfiguration). "+
+			"Empty allows all callers, and the webhook then records no deletions")
 
 	// Which users are people.
 	flags.StringVar(&o.logins, "logins", identity.DefaultLogins,

@@ -25,7 +25,7 @@ const ConfigPath = "/mutate-v1-config"
 
 // ConfigWebhook signs who changes ConfigMaps and Secrets, in the namespaces with the label
 // admission.countersign.dev/governed. Without a signature, a change needs one more approver. So the
-// webhook never denies a request, and the API server does not wait for it if it does not respond.
+// webhook denies no request that it can read, and the API server does not wait for it if it does not respond.
 type ConfigWebhook struct {
 	Signer  *receipt.Signer
 	Logins  identity.Logins
@@ -48,7 +48,7 @@ func (w *ConfigWebhook) Handle(ctx context.Context, req admission.Request) admis
 	stored := blankConfig(req.Kind.Kind)
 	sent := blankConfig(req.Kind.Kind)
 	if err := decodeObjects(req, req.Kind.Kind, stored, sent); err != nil {
-		return allowConfig(ctx, req, admission.Allowed(""), err)
+		return responseToUndecodable(req, stored, err)
 	}
 	receiptText, err := w.receiptFor(ctx, req, sent, stored)
 	patch, err := patchWithReceipt(sent, editableCopy(sent.GetAnnotations()), receiptText, err)

@@ -25,14 +25,14 @@ import (
 //	              the operator repeats
 //	required      a permission, a hold, a pause        4/5 of the timeout  assumes nothing, or tells the client to retry
 //
-// A signature needs no read.
+// A signature needs no read. A request that must not fail open gets a response after 9/10 of the timeout.
 
 // deadlines is the value, and the key, of these times in a context.
-type deadlines struct{ optional, required time.Time }
+type deadlines struct{ optional, required, response time.Time }
 
 func deadlinesWithin(limit time.Duration) deadlines {
 	now := time.Now()
-	return deadlines{optional: now.Add(limit / 2), required: now.Add(limit * 4 / 5)}
+	return deadlines{optional: now.Add(limit / 2), required: now.Add(limit * 4 / 5), response: now.Add(limit * 9 / 10)}
 }
 
 // withDeadlines is for a new request. The API server sends its timeout as a parameter: see

@@ -21,9 +21,8 @@ import (
 )
 
 // A deleted object cannot carry a receipt, so the webhook writes that receipt to the Release. No admission policy can compare it with the
-// user of the deletion. A Pod that reaches the webhook could invent a request by a colleague, and then delete the object while the webhook
-// is unavailable. So the webhook lacks the permission for this write until the platform team has closed its port, and has bound the
-// ClusterRole countersign-deletion-recorder. Without a receipt, the author is unknown.
+// user of the deletion. So it needs isFromAPIServer, and the platform team has to bind the ClusterRole countersign-deletion-recorder.
+// Without a receipt, the author is unknown.
 
 // maxDeletionAttempts limits the retries. They are needed because Argo CD deletes several objects concurrently.
 const maxDeletionAttempts = 5
@@ -37,7 +36,7 @@ func listsAsOptional(rel *v1alpha2.Release, ref v1alpha2.ConfigRef) bool {
 func (w *Webhook) recordDeletion(
 	ctx context.Context, req admission.Request, rel *v1alpha2.Release, ref v1alpha2.ConfigRef, deleted metav1.Object,
 ) {
-	if isDryRun(req) || deleted.GetDeletionTimestamp() != nil || !w.mayRecordDeletions(ctx) {
+	if !isFromAPIServer(ctx) || isDryRun(req) || deleted.GetDeletionTimestamp() != nil || !w.mayRecordDeletions(ctx) {
 		return
 	}
 	request := receipt.Deletion{ConfigRef: ref, UID: string(deleted.GetUID()), Users: authorsOf(req.UserInfo, w.Logins)}

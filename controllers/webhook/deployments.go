@@ -41,7 +41,7 @@ const DeploymentPath = "/mutate-apps-v1-deployment"
 const maxHashedBytes = 512 << 10
 
 // DeploymentWebhook signs who changes a Deployment or CronJob in a governed namespace. It does so for all of these objects,
-// because Helm creates them before their Release. It never denies a request.
+// because Helm creates them before their Release. It denies only what it cannot read.
 //
 // It also keeps the objects in spec.workloads paused or suspended, and gives such a Deployment the status from package mirror.
 type DeploymentWebhook struct {
@@ -65,8 +65,11 @@ func (w *DeploymentWebhook) Handle(ctx context.Context, req admission.Request) a
 	stored := blankSource(ref.Kind)
 	sent := blankSource(ref.Kind)
 	err := decodeObjects(req, string(ref.Kind), stored, sent)
-	if err != nil || req.Namespace == v1alpha2.ProbeNamespace {
-		return allowConfig(ctx, req, admission.Allowed(""), err)
+	if err != nil {
+		return responseToUndecodable(req, stored, err)
+	}
+	if req.Namespace == v1alpha2.ProbeNamespace {
+		return allowConfig(ctx, req, admission.Allowed(""), nil)
 	}
 	if deployment, ok := sent.(*appsv1.Deployment); ok && req.SubResource == "status" {
 		status := mirror.Status(deployment, stored.(*appsv1.Deployment).Status, w.Now())

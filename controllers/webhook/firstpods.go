@@ -38,7 +38,7 @@ const (
 func (w *Webhook) handleFirstPods(ctx context.Context, req admission.Request) admission.Response {
 	var child metav1.PartialObjectMetadata
 	if err := json.Unmarshal(req.Object.Raw, &child); err != nil {
-		return admission.Allowed("")
+		return responseToUndecodable(req, &child, err)
 	}
 	owner := metav1.GetControllerOfNoCopy(&child)
 	if owner == nil || (!canBeSource(owner.Kind) && owner.Kind != string(v1alpha2.JobKind)) {
@@ -64,7 +64,8 @@ func (w *Webhook) whyFirstPodsWait(ctx context.Context, namespace string, ref v1
 		workload = &batchv1.Job{}
 	}
 	began := time.Now()
-	err := w.Live.Get(memsize.WithLimit(ctx, jsonsize.ObjectLimit), client.ObjectKey{Namespace: namespace, Name: ref.Name}, workload)
+	const limit = jsonsize.ObjectLimit + jsonsize.SmallLimit // a workload grows after its review, by its status and our signature
+	err := w.Live.Get(memsize.WithLimit(ctx, limit), client.ObjectKey{Namespace: namespace, Name: ref.Name}, workload)
 	if errors.Is(err, jsonsize.ErrTooLarge) {
 		return "", nil // no Release can run this workload, and a retry would fail again
 	}
@@ -117,7 +118,7 @@ func (w *Webhook) whyJobIsHeld(ctx context.Context, namespace, job string) (stri
 func handlePinPod(_ context.Context, req admission.Request) admission.Response {
 	var pod corev1.Pod
 	if err := json.Unmarshal(req.Object.Raw, &pod); err != nil {
-		return admission.Allowed("")
+		return responseToUndecodable(req, &pod, err)
 	}
 	spec := pin.WithoutInjections(pod.Spec)
 	return admission.Patched("",

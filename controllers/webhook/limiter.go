@@ -6,12 +6,9 @@ package webhook
 import (
 	"bytes"
 	"context"
-	"encoding/json"
 	"io"
 	"net/http"
 	"time"
-
-	"golang.org/x/sync/semaphore"
 
 	"github.com/countersign/countersign/internal/text/jsonsize"
 )
@@ -22,8 +19,9 @@ const (
 	smallRequest = 128 << 10
 	// smallDecodedRequest is the largest estimated size of a small request after decoding.
 	smallDecodedRequest = 2 << 20
-	// maxRequest is controller-runtime's limit for a request. maxDecodedRequest fits the old and the new object.
-	maxRequest        = 7 << 20
+	// maxRequest and maxDecodedRequest fit the old and the new object. A ConfigMap has up to 1.25 MiB of data and annotations, and the
+	// API server writes a character such as < with six bytes.
+	maxRequest        = 16 << 20
 	maxDecodedRequest = 2 * jsonsize.ObjectLimit
 	// maxSmallRequests and maxLargeRequests are how many requests the webhook reviews at the same time. More would
 	// not be faster. The memory limit in config/manager/webhook.yaml depends on them.
@@ -57,47 +55,6 @@ func (l limiter) withOwnSmall(small int) limiter {
 	return l
 }
 
-// decodedBytes is the memory that all reviews above smallDecodedRequest share.
-var decodedBytes = semaphore.NewWeighted(maxDecodedRequest)
-
-// limitDecodedSize rejects an AdmissionReview that would need too much memory. The API server then applies the failurePolicy.
-// Mutating webhooks run before validation, so even a dry run can contain a million empty containers.
-func limitDecodedSize(next http.Handler) http.Handler {
-	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		body, err := io.ReadAll(io.LimitReader(r.Body, maxRequest+1))
-		size := int64(jsonsize.Of(body))
-		switch {
-		case err != nil:
-			http.Error(w, "the request is incomplete", http.StatusBadRequest)
-			return
-		case !bytes.HasPrefix(bytes.TrimLeft(body, " \t\r\n"), []byte("{")):
-			// controller-runtime would parse the body as YAML despite its Content-Type, and expand the aliases.
-			http.Error(w, "the request is not a JSON object", http.StatusBadRequest)
-			return
-		case len(body) > maxRequest, size > maxDecodedRequest, size > jsonsize.ObjectLimit && hasOversizedObject(body):
-			http.Error(w, "the object is too large; remove fields or list items", http.StatusRequestEntityTooLarge)
-			return
-		case size > smallDecodedRequest:
-			if err := decodedBytes.Acquire(r.Context(), size); err != nil {
-				http.Error(w, "too many concurrent reviews", http.StatusServiceUnavailable)
-				return
-			}
-			defer decodedBytes.Release(size)
-		}
-		r.Body = io.NopCloser(io.MultiReader(bytes.NewReader(body))) // a MultiReader releases the buffer once it is read
-		next.ServeHTTP(w, r)
-	})
-}
-
-// hasOversizedObject reports whether one object of an AdmissionReview uses more than its half of maxDecodedRequest.
-func hasOversizedObject(body []byte) bool {
-	var review struct {
-		Request struct{ Object, OldObject json.RawMessage }
-	}
-	err := json.Unmarshal(body, &review)
-	return err != nil || max(jsonsize.Of(review.Request.Object), jsonsize.Of(review.Request.OldObject)) > jsonsize.ObjectLimit
-}
-
 // limit wraps a handler.
 func (l limiter) limit(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -120,8 +77,10 @@ func (l limiter) limit(next http.Handler) http.Handler {
 		if isLarge {
 			running = l.large
 		}
-		if !l.waitForTurn(ctx, running) {
-			http.Error(w, "too many concurrent reviews", http.StatusServiceUnavailable)
+		waiting, stopWaiting := context.WithDeadline(ctx, deadlinesOf(ctx).response)
+		defer stopWaiting()
+		if !l.waitForTurn(waiting, running) {
+			turnAway(w, r, start, "too many concurrent reviews", http.StatusServiceUnavailable)
 			return
 		}
 		defer func() { <-running }()

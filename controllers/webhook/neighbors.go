@@ -29,7 +29,7 @@ import (
 	"github.com/countersign/countersign/internal/workload/hook"
 )
 
-// These are the URL paths of the webhooks for objects that a chart has beside its workloads. Neither webhook denies a request.
+// These are the URL paths of the webhooks for objects that a chart has beside its workloads. They deny nothing that they can read.
 const (
 	BudgetPath   = "/mutate-policy-v1-poddisruptionbudget"
 	DeletionPath = "/warn-of-deletion"
@@ -39,7 +39,7 @@ const (
 func HandleBudget(_ context.Context, req admission.Request) admission.Response {
 	var sent policyv1.PodDisruptionBudget
 	if err := json.Unmarshal(req.Object.Raw, &sent); err != nil {
-		return admission.Allowed("")
+		return responseToUndecodable(req, &sent, err)
 	}
 	selector := budget.Selector(&sent)
 	if equality.Semantic.DeepEqual(selector, sent.Spec.Selector) {

@@ -185,7 +185,8 @@ func coversNamespaceOf(policy, other *v1alpha2.ApprovalPolicy) bool {
 	})
 }
 
-// signChange adds the user of a request to the signed changes of a policy, in the same way as for a ConfigMap. It never denies a write.
+// signChange adds the user of a request to the signed changes of a policy, in the same way as for a ConfigMap. It denies only
+// a write whose annotations leave no space for that name.
 func (w *PolicyWebhook) signChange(ctx context.Context, req admission.Request, stored, sent *v1alpha2.ApprovalPolicy) admission.Response {
 	receiptText := stored.Annotations[v1alpha2.ConfigAuthorsAnnotation]
 	isCreate := stored.Generation == 0
@@ -203,6 +204,10 @@ func (w *PolicyWebhook) signChange(ctx context.Context, req admission.Request, s
 			Change:       configcopy.Change{Hash: record.PolicyVersion(sent), Authors: authorsOf(req.UserInfo, w.Logins)},
 		})
 	}
-	patch, _ := patchWithReceipt(sent, editableCopy(sent.Annotations), receiptText, err)
+	patch, patchErr := patchWithReceipt(sent, editableCopy(sent.Annotations), receiptText, err)
+	if err == nil && patchErr != nil {
+		return admission.Denied("The annotations of ApprovalPolicy " + sent.Name + " leave no space to record who changes it.\n" +
+			"Remove or shorten some of them.")
+	}
 	return admission.Patched("", patch...)
 }

@@ -18,23 +18,21 @@ import (
 	"github.com/countersign/countersign/internal/approval/receipt"
 )
 
-// signDeletion stores who deletes a policy. Only its AuditRecord depends on that, so unlike the deletion of a workload, this
-// needs no closed port.
+// signDeletion stores who deletes a policy. Without isFromAPIServer, the AuditRecord names nobody.
 func (w *PolicyWebhook) signDeletion(ctx context.Context, req admission.Request) error {
-	var sent, stored v1alpha2.ApprovalPolicy
-	if err := json.Unmarshal(req.OldObject.Raw, &sent); err != nil { // The request of a deletecollection has no name.
+	if !isFromAPIServer(ctx) {
+		return nil
+	}
+	var stored v1alpha2.ApprovalPolicy
+	if err := json.Unmarshal(req.OldObject.Raw, &stored); err != nil { // The request of a deletecollection has no name.
 		return fmt.Errorf("decode the ApprovalPolicy: %w", err)
 	}
 	// After a foreground deletion, as by Argo CD, the garbage collector deletes the policy again.
-	if isDryRun(req) || sent.DeletionTimestamp != nil {
+	if isDryRun(req) || stored.DeletionTimestamp != nil {
 		return nil
 	}
 	ctx, cancel := forRequiredReads(ctx)
 	defer cancel()
-	// Invented policies would fill the ConfigMap.
-	if err := w.Live.Get(ctx, client.ObjectKey{Name: sent.Name}, &stored); err != nil || stored.UID != sent.UID {
-		return client.IgnoreNotFound(err)
-	}
 
 	request := receipt.PolicyDeletion{
 		Cluster: w.Cluster,

@@ -26,8 +26,8 @@ import (
 const RestartPath = "/mutate-apps-v1-restart"
 
 // RestartWebhook turns a change that only restarts Pods into a request to the operator, and leaves the template as it was.
-// It does that for human users and trusted controllers, on any Deployment of a Release. It denies nothing. The admission
-// policy workloads-run-as-approved denies other changes of a color. Other changes of a Deployment in spec.workloads make a
+// It does that for human users and trusted controllers, on any Deployment of a Release. It denies nothing that it can read. The
+// admission policy workloads-run-as-approved denies other changes of a color. Other changes of a Deployment in spec.workloads make a
 // candidate.
 type RestartWebhook struct {
 	// Reader lists the ApprovalPolicies.
@@ -50,7 +50,7 @@ func (w *RestartWebhook) Handle(ctx context.Context, req admission.Request) admi
 		json.Unmarshal(req.OldObject.Raw, &storedJSON),
 	)
 	if err != nil {
-		return allowConfig(ctx, req, admission.Allowed(""), err)
+		return responseToUndecodable(req, &stored, err)
 	}
 
 	marks := restart.Marks(&stored.Spec.Template, &sent.Spec.Template)

@@ -34,7 +34,7 @@ import (
 const ServicePath = "/mutate-v1-service"
 
 // ServiceWebhook lets users apply the manifest of a Service that the operator routes. It restores what the operator
-// wrote. It denies nothing: the policies only-releases-route-traffic and no-foreign-endpoints check the result.
+// wrote. It denies nothing that it can read: the policies only-releases-route-traffic and no-foreign-endpoints check the result.
 //
 // It also signs who writes the ports of each Service in a governed namespace, because a Release can list that Service later.
 type ServiceWebhook struct {
@@ -55,7 +55,7 @@ func (w ServiceWebhook) Handle(ctx context.Context, req admission.Request) admis
 	}
 
 	if err != nil {
-		return allowConfig(ctx, req, admission.Allowed(""), err)
+		return responseToUndecodable(req, &stored, err)
 	}
 	release := stored.Labels[v1alpha2.ReleaseLabel]
 	if release == "" {

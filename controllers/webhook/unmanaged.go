@@ -34,7 +34,7 @@ import (
 // UnmanagedWorkloadsPath is the URL path of the webhook for workloads that belong to no Release.
 const UnmanagedWorkloadsPath = "/validate-unmanaged-workloads"
 
-// maxWorkloadBytes is the size of the largest workload that gets a warning, in bytes. Decoded, it takes many times as much memory.
+// maxWorkloadBytes is the size of the largest workload that is read only for a warning, in bytes of memory.
 const maxWorkloadBytes = 128 << 10
 
 // anyWorkload has the fields of a Pod, and of each kind that creates Pods.
@@ -69,7 +69,7 @@ func (w *anyWorkload) isHeldHook() bool {
 // it creates the new one.
 func replacesPods(req admission.Request, sent *anyWorkload) bool {
 	endsPodsFirst := req.Kind.Kind == "StatefulSet" || req.Kind.Kind == "DaemonSet"
-	if !endsPodsFirst || len(req.OldObject.Raw) > maxWorkloadBytes {
+	if !endsPodsFirst {
 		return false
 	}
 	var stored anyWorkload
@@ -94,12 +94,9 @@ func (w *Webhook) releaseOfRun(ctx context.Context, namespace string, job *anyWo
 // creates these before their Release. It denies only a change that would terminate running Pods without a replacement.
 func (w *Webhook) handleUnmanagedWorkload(ctx context.Context, req admission.Request) admission.Response {
 	allowed := admission.Allowed("")
-	if len(req.Object.Raw) > maxWorkloadBytes {
-		return allowed
-	}
 	var workload anyWorkload
 	if err := json.Unmarshal(req.Object.Raw, &workload); err != nil {
-		return allowed
+		return responseToUndecodable(req, &workload, err)
 	}
 	if canBeSource(req.Kind.Kind) && workload.Metadata.Labels[v1alpha2.TemplateOfLabel] != "" {
 		return allowed

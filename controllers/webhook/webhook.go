@@ -133,7 +133,8 @@ func (w *Webhook) SetupWithManager(mgr manager.Manager) error {
 	}
 
 	register := func(path string, limits limiter, handler admission.Handler) {
-		mgr.GetWebhookServer().Register(path, limits.limit(limitDecodedSize(&admission.Webhook{Handler: handler})))
+		reviews := endpoint{path: path, handler: handler, operator: w.OperatorUser, logins: w.Logins}
+		mgr.GetWebhookServer().Register(path, limits.limit(reviews))
 	}
 	// Releases have a separate limiter, because their review waits for dry runs that can call these webhooks.
 	others := newLimiter(0, maxLargeRequests)

@@ -85,7 +85,7 @@ func (s Subject) adviseOnUnknownAuthor() string {
 		return "the attestation lacks the commit of the active revision, so revert with a new commit in Git"
 	case first.Cause == v1alpha2.CauseMissing && isWorkload:
 		return "remove the workload and its Services from the Release. To turn it off with a chart value, " +
-			"ask the platform team to bind the ClusterRole countersign-deletion-recorder"
+			"ask the platform team to set up countersign-deletion-recorder (docs/getting-started/installation.md)"
 	case first.Cause == v1alpha2.CauseNotCopied:
 		return "remove it from spec.config.live, or " + relaxPolicy
 	case first.Cause == v1alpha2.CauseChanged && first.Kind == v1alpha2.Secret && isAttested:

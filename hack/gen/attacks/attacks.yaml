@@ -167,8 +167,8 @@ rules:
     residual: no active, previous or waiting revision has had the ConfigMap
   - id: sec/991
     attacker: approver
-    attack: deletes an optional workload, and forges or replays a receipt that names a colleague
-    outcome: only the webhook can write the receipt, and only after the platform team has closed its port and granted that permission
+    attack: deletes an optional workload or an ApprovalPolicy, and forges or replays a receipt that names a colleague
+    outcome: only the webhook can write the receipt, and only if the API server has authenticated to it
     defense: policy votes-are-personal; internal/approval/receipt
     residual: a colleague's own attempt to delete the same object has failed, and the webhook misses the deletion
   - id: sec/992
@@ -1528,7 +1528,7 @@ rules:
   - id: sec/972
     attacker: tenant
     attack: puts hundreds of thousands of empty containers into a dry run, a ControllerRevision or a stored hook
-    outcome: the data is rejected before it is decoded
+    outcome: the data is rejected before it is decoded, and no webhook fails open because of it
     defense: internal/text/jsonsize; controllers/webhook
 
 - rule: Tenants cannot delay other tenants' promotions and rollbacks.

@@ -13,8 +13,8 @@ import (
 // stores it there under the policy's name. The operator removes it when it has stored the AuditRecord.
 const PolicyDeletionsConfigMap = "countersign-policy-deletions"
 
-// PolicyDeletionPayloadType is the payload type of these receipts.
-const PolicyDeletionPayloadType = "application/vnd.countersign.policy-deletion.v1+json"
+// PolicyDeletionPayloadType is the payload type of these receipts. Version 1 was also signed for callers other than the API server.
+const PolicyDeletionPayloadType = "application/vnd.countersign.policy-deletion.v2+json"
 
 const (
 	// maxPolicyDeleters limits the users of a PolicyDeletion.
@@ -37,8 +37,8 @@ type PolicyDeletion struct {
 
 func (d PolicyDeletion) canonicalForm() PolicyDeletion { return d }
 
-// After adds a request to the earlier ones. Anyone who can connect to the webhook can invent requests, so a request never
-// removes a recent user. If the list is full, its own user is unknown.
+// After adds a request to the earlier ones. It never removes a recent user, whose request may be the one that
+// succeeds. If the list is full, its own user is unknown.
 func (d PolicyDeletion) After(earlier PolicyDeletion) PolicyDeletion {
 	var users []string
 	if earlier.UID == d.UID && time.Unix(d.Time, 0).Sub(time.Unix(earlier.Time, 0)) <= requestTimeout {

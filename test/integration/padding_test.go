@@ -1,0 +1,80 @@
+// Copyright The Countersign Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package integration
+
+import (
+	"strings"
+	"testing"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"github.com/countersign/countersign/api/v1alpha2"
+	"github.com/countersign/countersign/test/framework"
+)
+
+func emptyItems(n int) []any {
+	items := make([]any, n)
+	for i := range items {
+		items[i] = fieldsOf{}
+	}
+	return items
+}
+
+func TestNoUserMakesAWebhookFailOpen(t *testing.T) {
+	exclusivePool.join(t)
+	const tooLarge = "is too large for Countersign to review"
+	s := openShop(t)
+	s.allow(t, s.Namespace, "edit", email("dev"))
+	first := s.Promote(t, "v1").Status.Active.Digest
+	s.AwaitStable(t)
+	second := s.Promote(t, "v2").Status.Active.Digest
+	create := func(o *unstructured.Unstructured) error {
+		_, err := s.people["dev"].of(o).Create(framework.Context(), o, metav1.CreateOptions{FieldValidation: metav1.FieldValidationIgnore})
+		return err
+	}
+
+	t.Run("sec/972 a padded hook", func(t *testing.T) {
+		for _, conditions := range []int{40_000, 250_000} { // the second review is longer than 16 MiB
+			job := s.hookJob("migrate-1", "countersign.local/migrations:v3", preUpgrade)
+			job.Object["status"] = fieldsOf{"conditions": emptyItems(conditions)}
+			framework.ExpectDenied(t, "the hook", create(job), "Job migrate-1 "+tooLarge)
+		}
+	})
+
+	t.Run("sec/972 a time that the webhook cannot decode", func(t *testing.T) {
+		deployment := object(t, `{apiVersion: apps/v1, kind: Deployment, metadata: {name: late, namespace: `+s.Namespace+`},
+  spec: {selector: {matchLabels: {app: late}}, template: {metadata: {labels: {app: late}}, spec: {containers: [{name: app, image: late}]}}}}`)
+		deployment.Object["status"] = fieldsOf{"conditions": []any{fieldsOf{"lastUpdateTime": "9999-12-31T23:00:00-02:00"}}}
+		framework.ExpectDenied(t, "the Deployment", create(deployment), "Countersign cannot review Deployment late")
+	})
+
+	t.Run("1 MiB of markup in a ConfigMap has its author", func(t *testing.T) {
+		for _, character := range []string{"<", ">"} {
+			page := &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Namespace: s.Namespace, Name: "page"}}
+			page.Data = map[string]string{"a": strings.Repeat(character, 1<<20)}
+			write := func() error { return s.Client(t, "dev").Update(t.Context(), page) } // protobuf does not escape the characters
+			if character == "<" {
+				write = func() error { return s.Client(t, "dev").Create(t.Context(), page) }
+			}
+			framework.Must(t, write())
+			entries := strings.Count(page.Annotations[v1alpha2.ConfigAuthorsAnnotation], "v1 "+email("dev"))
+			if want := map[string]int{"<": 1, ">": 2}[character]; entries != want {
+				t.Errorf("the ConfigMap has %d signed changes, want %d", entries, want)
+			}
+		}
+	})
+
+	t.Run("sec/972 a padded rollback", func(t *testing.T) {
+		request := fieldsOf{"metadata": fieldsOf{"annotations": fieldsOf{v1alpha2.RollbackAnnotation: second}}}
+		padded := fieldsOf{"metadata": request["metadata"], "status": fieldsOf{"conditions": emptyItems(40_000)}}
+		framework.ExpectDenied(t, "the padded rollback", s.TryPatch(t, "dana", padded), "Release shop "+tooLarge)
+
+		framework.Must(t, s.TryPatch(t, "dana", request))
+		if got := s.AwaitActive(t, first).Status.History[0].RequestedBy; got != email("dana") {
+			t.Errorf("the requester is %q", got)
+		}
+	})
+}
