@@ -48,7 +48,7 @@ func TestAnInitContainerDoesNotRunBeforeTheApproval(t *testing.T) {
 	s.AwaitStable(t)
 
 	s.Apply(t, "dev", s.manifest(t, "v2", migratesWith("v2")))
-	digest := s.AwaitTested(t)
+	digest := s.AwaitCandidate(t)
 	out := plugin.says(t, "alice", true, words("diff shop"), "through init container configure", "Its Pods and configuration, but no data")
 	if strings.Contains(unwrap(out), "has already run") {
 		t.Errorf("approvers read that its code has run:\n%s", out)
@@ -60,12 +60,12 @@ func TestAnInitContainerDoesNotRunBeforeTheApproval(t *testing.T) {
 
 	t.Log("the team allows the early start, so the summary and the records say that its code has run")
 	s.Apply(t, "dev", s.manifest(t, "v3", migratesWith("v3"), set("spec.startBeforeApproval", true)))
-	digest = s.AwaitTested(t)
+	digest = s.AwaitCandidate(t)
 	plugin.says(t, "alice", true, words("diff shop"), "Asks to start before the approval", "Its code has already run")
 	s.Reject(t, "bob", digest)
 	s.AwaitPhase(t, v1alpha2.PhaseRejected)
 	s.Apply(t, "dev", s.manifest(t, "v4", migratesWith("v4")))
-	s.PromoteCandidate(t, s.AwaitTested(t))
+	s.PromoteCandidate(t, s.AwaitCandidate(t))
 
 	for i, r := range s.awaitRecorded(t, "Promote Veto Abandonment Veto Abandonment Promote")[1:5] {
 		hasRun := i >= 2
@@ -80,7 +80,7 @@ func TestAWritableClaimDelaysTheStart(t *testing.T) {
 	s := openShop(t)
 	s.bindClaim(t, "ReadWriteMany")
 	s.Apply(t, "dev", s.manifest(t, "v1", mountsData))
-	digest := s.AwaitTested(t)
+	digest := s.AwaitCandidate(t)
 	s.wantsNeverScaled(t, "blue")
 	s.PromoteCandidate(t, digest)
 }
@@ -123,7 +123,7 @@ func TestAnUnsafeWorkloadNeedsAStrategy(t *testing.T) {
 			s.wantsNeverScaled(t, "blue")
 
 			s.Apply(t, "dev", s.manifest(t, "v1", c.template, set("spec.strategy", "InPlace")))
-			s.PromoteCandidate(t, s.AwaitTested(t))
+			s.PromoteCandidate(t, s.AwaitCandidate(t))
 			s.AwaitStable(t)
 			if got := s.serviceNamed(t, shopName).Spec.Selector[v1alpha2.InPlaceLabel]; got != shopName {
 				t.Errorf("the Service selects the in-place workload %q", got)

@@ -205,6 +205,7 @@ func trimService(s *corev1.Service) {
 	trimMetadata(s)
 
 	outline := corev1.Service{ObjectMeta: s.ObjectMeta}
+	outline.Spec.PublishNotReadyAddresses = s.Spec.PublishNotReadyAddresses
 	if memsize.Of(s.Spec.Selector) <= maxSelectorBytes {
 		outline.Spec.Selector = s.Spec.Selector
 	}

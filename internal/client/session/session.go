@@ -87,6 +87,7 @@ func newRESTMapper() meta.RESTMapper {
 		discoveryv1.SchemeGroupVersion.WithKind("EndpointSlice"),
 		corev1.SchemeGroupVersion.WithKind("ConfigMap"),
 		corev1.SchemeGroupVersion.WithKind("Secret"),
+		corev1.SchemeGroupVersion.WithKind("PersistentVolumeClaim"),
 		appsv1.SchemeGroupVersion.WithKind("ControllerRevision"),
 		policyv1.SchemeGroupVersion.WithKind("PodDisruptionBudget"),
 		rbacv1.SchemeGroupVersion.WithKind("Role"),
