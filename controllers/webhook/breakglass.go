@@ -40,7 +40,8 @@ func (w *Webhook) admitBreakGlass(ctx context.Context, r *request, s *receipt.St
 	}
 
 	votes := receipt.Votes(r.old, w.Cluster, w.Verifier)
-	if verdict := approval.Evaluate(policies, subject, votes, w.Now()); !verdict.BreakGlassHelps() {
+	verdict := approval.Evaluate(policies, subject.WithUrgency(approval.UrgentBreakGlass), votes, w.Now())
+	if !verdict.BreakGlassHelps() {
 		r.warn("Your break-glass request is saved, but it does not promote the candidate now: %s", verdict.Message)
 	}
 	w.warnOfMissingPeople(r, policies, subject, s)
