@@ -307,6 +307,7 @@ func (c *Chain) newAuditRecord(r *record.Record, line []byte) *v1alpha2.AuditRec
 	if subject, state := stateOf(r); subject != "" {
 		o.Annotations[subjectAnnotation] = subject
 		o.Annotations[stateAnnotation] = state
+		o.Annotations[stateFormatAnnotation] = "2"
 	}
 	return o
 }

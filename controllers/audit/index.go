@@ -17,6 +17,8 @@ import (
 const (
 	subjectAnnotation = "countersign.dev/subject"
 	stateAnnotation   = "countersign.dev/state"
+	// stateFormatAnnotation is missing up to version 0.5.0, whose state of a policy is record.EarlierPolicyHash.
+	stateFormatAnnotation = "countersign.dev/state-format"
 )
 
 // A subject is something whose state the chain follows. Each policy is a subject of its own, such as Policy/prod.
@@ -49,6 +51,8 @@ type entry struct{ number, size int64 }
 type subjectState struct {
 	number int64
 	state  string
+	// hasEarlierFormat is true if the record lacks stateFormatAnnotation.
+	hasEarlierFormat bool
 }
 
 func (x *index) add(o *metav1.ObjectMeta) {
@@ -64,7 +68,7 @@ func (x *index) add(o *metav1.ObjectMeta) {
 		if x.latest == nil {
 			x.latest = map[string]subjectState{}
 		}
-		x.latest[subject] = subjectState{number, o.Annotations[stateAnnotation]}
+		x.latest[subject] = subjectState{number, o.Annotations[stateAnnotation], o.Annotations[stateFormatAnnotation] == ""}
 	}
 }
 

@@ -65,6 +65,9 @@ type Keeper struct {
 	// pendingPolicies are the changes that wait for their records, oldest first.
 	pendingPolicies []policyChange
 
+	// hashesOfEarlierRecords has the results of recordedHash for records of 0.5.0, by the name of the policy.
+	hashesOfEarlierRecords map[string]string
+
 	selfTest selfTestHistory
 	// lastFullReason says why the chain was full at the last call of OnFullChanged. It is empty if the chain had capacity.
 	lastFullReason string
@@ -200,10 +203,15 @@ func (k *Keeper) recordPolicyIfChanged(ctx context.Context, change policyChange)
 		return k.recordPolicyDeletion(ctx, r, change)
 	}
 	r.Control.Policy = &p.Spec
+	changes := k.Verifier.ConfigChanges(k.Chain.Cluster, receipt.PolicyKind, p, record.PolicyVersion(p))
+	recorded := k.recordedHash(p, len(changes) > 0)
+	if recorded == record.PolicyHash(&p.Spec) {
+		return nil
+	}
 	var authors []string
-	for _, c := range k.Verifier.ConfigChanges(k.Chain.Cluster, receipt.PolicyKind, p, record.PolicyVersion(p)) {
+	for _, c := range changes {
 		hash, _, _ := strings.Cut(c.Hash, "/")
-		if hash == k.Chain.latestOf(policyPrefix+change.name).state {
+		if hash == recorded {
 			authors = nil // the last record has this spec, so only later changes count
 			continue
 		}
@@ -213,7 +221,7 @@ func (k *Keeper) recordPolicyIfChanged(ctx context.Context, change policyChange)
 		}
 	}
 	r.AttributeTo(k.People, authors...)
-	return k.appendIfChanged(ctx, r)
+	return k.Chain.Append(ctx, r)
 }
 
 // recordPolicyDeletion appends r with the users of the webhook's receipt. It then removes the receipt, so that it cannot explain the
