@@ -6,6 +6,7 @@ package webhook
 import (
 	"context"
 	"errors"
+	"time"
 
 	"gomodules.xyz/jsonpatch/v2"
 	corev1 "k8s.io/api/core/v1"
@@ -36,6 +37,8 @@ type ConfigWebhook struct {
 	Key func(context.Context) ([]byte, error)
 	// OperatorUser is the username of the operator.
 	OperatorUser string
+	// Now returns the time of a change. If it is nil, the signature has no time.
+	Now func() time.Time
 
 	// live finds the Releases that use an object, for a warning. It can be nil.
 	live   client.Reader

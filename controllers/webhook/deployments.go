@@ -203,7 +203,7 @@ func (w *DeploymentWebhook) receiptFor(
 		return oldReceipt, contentChanged, err
 	}
 
-	config := ConfigWebhook{Signer: w.Signer, Logins: w.Logins, Cluster: w.Cluster, Reader: w.Reader}
+	config := ConfigWebhook{Signer: w.Signer, Logins: w.Logins, Cluster: w.Cluster, Reader: w.Reader, Now: w.Now}
 	receiptText, err = config.signChange(ctx, req, kind, sent, oldReceipt, oldHash, configcopy.Change{Hash: newHash})
 	return receiptText, true, err
 }

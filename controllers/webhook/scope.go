@@ -45,6 +45,9 @@ func (w *ConfigWebhook) signChange(
 		return "", err
 	}
 	change.Authors = authorsOf(req.UserInfo, w.Logins)
+	if w.Now != nil {
+		change.Time = w.Now().Unix()
+	}
 	if _, isRestored := sent.GetLabels()[v1alpha2.RestoredLabel]; isRestored && oldHash == "" {
 		change.Backup = receipt.ConfigChangesInBackup(kind, sent, change.Hash)
 	}

@@ -106,6 +106,7 @@ func (w *Webhook) SetupWithManager(mgr manager.Manager) error {
 		Reader:       w.Reader,
 		Key:          w.ConfigKey,
 		OperatorUser: w.OperatorUser,
+		Now:          w.Now,
 		live:         w.Live,
 		people:       w.People,
 	}

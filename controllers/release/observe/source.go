@@ -65,7 +65,8 @@ func (o *Observer) addSource(
 		if object.Status.LastScheduleTime != nil {
 			source.InitialContent = new(resolved.ContentOf(object))
 			source.InitialHash = source.Hash
-			source.InitialPodsAreMissing = object.Status.LastSuccessfulTime == nil
+			source.LastScheduleTime = object.Status.LastScheduleTime.Time
+			source.InitialPodsAreMissing = object.Status.LastSuccessfulTime == nil || w.IsUntried(source, workload.SourceRef(), source.Hash)
 		}
 	}
 	return "", nil

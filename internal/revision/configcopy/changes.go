@@ -15,6 +15,8 @@ type Change struct {
 	Hash string `json:"hash"`
 	// Authors are the users who may have made the change, or empty if they are unknown.
 	Authors []string `json:"authors,omitempty"`
+	// Time is when the change was made, in Unix seconds, or 0 if that is unknown.
+	Time int64 `json:"time,omitempty"`
 	// Keys are the keys of a Secret that the change added, changed or removed, or empty if they are unknown.
 	Keys []string `json:"keys,omitempty"`
 	// OtherKeys is true if the change may have added or removed a key of an existing Secret.

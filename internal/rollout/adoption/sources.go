@@ -69,11 +69,11 @@ func warnOfMissedRuns(in *world.World, out *effect.Output, promoted Promoted) {
 		wasScheduled := source.InitialContent != nil || promoted.Active == nil
 		wasSuspendedByOperator := wasScheduled && source.PausedByRelease()
 		hasRevisionToRun := promoted.Active != nil || in.StoredRevision(in.Release.Status.AdoptedDigest) != nil
+		isStalled := len(in.SpecProblems) > 0 && source.InitialContent != nil
 		isManaged := slices.ContainsFunc(promoted.InPlace, func(entry v1alpha2.InPlaceStatus) bool { return entry.Name == source.Workload })
-		if wasSuspendedByOperator && hasRevisionToRun && !isManaged {
+		if wasSuspendedByOperator && (hasRevisionToRun || isStalled) && !isManaged {
 			out.Warn("CronJob %s is suspended, and misses its runs until its first promotion", source.Name).
-				Advise("Approve the candidate soon, or run it once: kubectl create job %s-once --from=cronjob/%[1]s -n %s",
-					source.Name, in.Release.Namespace)
+				Advise("Approve the candidate before its next run")
 		}
 	}
 }

@@ -205,6 +205,11 @@ func (s *Workloads) mayRunBeforePromotion(workload v1alpha2.Workload) bool {
 	if isFromEarlierRelease || wouldStartSchedule {
 		return false
 	}
+	// An existing copy has passed this test, and the initial revision keeps its content.
+	if changed := s.in.UntriedObjectOf(s.activeContent, &workload); changed != "" && object.UID == "" {
+		s.out.Warn("%s was changed after the CronJob last ran, and that change needs an approval before it runs", changed)
+		return false
+	}
 	if s.in.UnmanagedWorkloads.Judge(&workload.Pod().Spec).Denied() {
 		s.out.Warn("%s", unmanaged.DescribeDeniedCronJob(source.Name)).Advise("Approve the first revision before its next run")
 		return false

@@ -73,6 +73,8 @@ type Source struct {
 	InitialHash    string
 	// InitialPodsAreMissing is true if no Pod shows that this content has run, for example because a policy denies its Pods.
 	InitialPodsAreMissing bool
+	// LastScheduleTime is when a CronJob last started a Job, or zero.
+	LastScheduleTime time.Time
 	// HasJob is true while a Job of a CronJob runs.
 	HasJob bool
 	// WasScheduled is true if a CronJob ran until the operator suspended it, and its manifest has not suspended it since.
