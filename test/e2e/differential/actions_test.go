@@ -159,13 +159,11 @@ func (r *run) canRollBackFrom(next values) bool {
 
 func (r *run) deploy(a action) {
 	next := r.planDeployment(a)
-	s := situation{hookIsNew: next.Migration == migrationAsHook && r.written.Migration != migrationAsHook}
 	r.replacePipeline()
 	result := r.write(next, r.optionsOf(a, patience))
 	r.mustSucceed(result)
-	s.told = result.output
 	r.warnings = append(r.warnings, result.output)
-	r.decide(a, s)
+	r.decide(a, situation{told: result.output})
 }
 
 func (r *run) setImage(a action) {
@@ -411,7 +409,6 @@ func (r *run) goBack(a action) {
 	r.users.expect(active, target)
 
 	s := situation{told: strings.Join(r.warnings, "\n"), rollsBackWithHelm3: r.tool == helm3 && options.revision > 0}
-	s.hookIsNew = target.Migration == migrationAsHook && r.written.Migration != migrationAsHook
 	written := r.written
 	latest := r.latestHelmRevision()
 	result := r.write(target.clone(), options)

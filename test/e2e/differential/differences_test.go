@@ -65,14 +65,14 @@ var knownDifferences = []difference{
 	},
 	{
 		id:    "new-hook",
-		title: "New Helm hooks",
-		cause: "Helm runs a `pre-upgrade` hook before it writes the Release, and waits for it. " +
-			"If one upgrade adds both the hook and its `jobRef`, the hook runs once without approval.",
-		warning: "a new jobRef holds a hook from the next upgrade on",
-		workaround: "Add the `jobRef` with `optional: true` in an earlier release. " +
-			"A policy that [denies unmanaged workloads](../user-guide/workloads.md#enforcement) also prevents the run.",
+		title: "New hooks",
+		cause: "Helm and Argo CD create a `pre-upgrade` or `PreSync` hook before they write the Release. " +
+			"An upgrade that adds such a hook therefore fails once, even if it also adds the `jobRef`.",
+		warning: "The hook is created before the Release is applied",
+		workaround: "Run the command in the message, and deploy again. " +
+			"Or [name the hook](../user-guide/workloads.md#new-hooks) in an earlier release.",
 		matches: func(f finding, s situation) bool {
-			return f.judge == beforeApproval && s.hookIsNew && strings.HasPrefix(f.object, "Pod hook-")
+			return f.judge == exitCodes && f.object == mustWork && s.hookIsNew
 		},
 	},
 	{
@@ -211,7 +211,7 @@ func TestADifferenceNeedsItsSituationAndItsWarnings(t *testing.T) {
 	examples := map[string]example{
 		"helm-wait":       {finding{judge: exitCodes, object: mustNotStart}, situation{helmSkipsRelease: true}},
 		"helm3-rollback":  {finding{judge: exitCodes, object: mustWork, details: []string{`no Service with the name "www" found`}}, situation{rollsBackWithHelm3: true}},
-		"new-hook":        {finding{judge: beforeApproval, object: "Pod hook-v2-abcde"}, situation{hookIsNew: true}},
+		"new-hook":        {finding{judge: exitCodes, object: mustWork}, situation{hookIsNew: true}},
 		"scale":           {finding{judge: settled, object: "Service shop", details: []string{"ready endpoints = 1"}}, situation{releaseSetsReplicas: true}},
 		"rollout":         {finding{judge: exitCodes, object: mustWork}, situation{isRolloutVerb: true}},
 		"route-port":      {finding{judge: routesWaiting, object: "Ingress shop"}, situation{}},

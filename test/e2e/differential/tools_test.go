@@ -11,6 +11,7 @@ import (
 	"os"
 	"path/filepath"
 	"reflect"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -219,6 +220,9 @@ func (r *run) write(v values, options writeOptions) (result receipt) {
 	return result.and(writeRelease())
 }
 
+// namingCommand matches the command that gives a denied hook a jobRef.
+var namingCommand = regexp.MustCompile(`(?m)^  kubectl (patch release .* -p) '(.*prePromotionJobs.*)'$`)
+
 func (r *run) runHelm(v values, options writeOptions) receipt {
 	args := []string{"upgrade", "shop", chartDirs(r.t)[r.setup], "--install", "--values=-", "--disable-openapi-validation"}
 	if options.revision > 0 {
@@ -235,6 +239,11 @@ func (r *run) runHelm(v values, options writeOptions) receipt {
 	input["shop"] = v.forTemplates() // for the dependency of the wrapper
 
 	result := r.helm(string(toJSON(input)), args...)
+	if command := namingCommand.FindStringSubmatch(result.output); result.err != nil && command != nil {
+		r.judge(wrongExitCode(result, mustWork), situation{told: result.output, hookIsNew: r.approved.Migration != migrationAsHook})
+		r.mustSucceed(r.kubectl(append(strings.Fields(command[1]), command[2])...))
+		result = r.helm(string(toJSON(input)), args...)
+	}
 	if result.err == nil {
 		r.revisions[r.latestHelmRevision()] = v.clone()
 	}
