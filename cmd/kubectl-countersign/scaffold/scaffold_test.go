@@ -114,6 +114,7 @@ spec:
   # - After a restore from a backup, the calls fail until the restore is confirmed.
   # See docs/user-guide/workloads.md#calls-between-workloads.
   # revisionServices: true
+  # If a hook has to run before the approval, such as a backup, name it in immediateHooks instead.
   # If a Job gets a new name with each upgrade, replace the end of that name with *.
   # A hook that helm install does not create in time is optional, so that the first promotion does not wait for it.
   prePromotionJobs:
@@ -195,6 +196,7 @@ func TestWrite(t *testing.T) {
 		{name: "generateName", input: shop + job("'', generateName: migrate-", preUpgrade), has: "{name: migrate-*, "},
 		{name: "plain Job", input: shop + job("migrate", ""), has: "for every revision, add it to spec.prePromotionJobs:\n#   - {name: migrate, jobRef: {name: migrate}}", lacks: "  prePromotionJobs:"},
 		{name: "deleted account", input: shop + job("migrate", preUpgrade) + deletedAccount, has: "cannot be a pre-promotion Job", lacks: "prePromotionJobs:"},
+		{name: "hook without a jobRef", input: shop + job("migrate", preUpgrade) + deletedAccount, has: "#   immediateHooks: [migrate]"},
 		{name: "too many hooks", input: shop + nineHooks, has: "Job hook-i needs another Release", lacks: "{name: hook-i}"},
 	} {
 		t.Run(row.name, func(t *testing.T) {
