@@ -142,6 +142,29 @@ func (s *ReleaseSpec) UseOfHook(job string) *HookUse {
 	return nil
 }
 
+// KnownHooks describes the hooks that a rollback, or a change of Secrets, can create. The webhook may not read the stored revisions and
+// hooks from which the operator takes them.
+type KnownHooks struct {
+	// jobRefs has the names in the jobRefs of the revisions that can get the traffic without new approvals.
+	JobRefs []string `json:"jobRefs,omitempty"`
+	// immediate has spec.immediateHooks of those revisions.
+	Immediate []string `json:"immediate,omitempty"`
+	// images has the images of those revisions, as written. Unset without runs.
+	Images []string `json:"images,omitempty"`
+	// runs has the last run of each pre-upgrade hook that the spec does not name.
+	Runs []HookRun `json:"runs,omitempty"`
+}
+
+// HookRun identifies what a hook Job has run.
+type HookRun struct {
+	// job is the name of the Job.
+	Job string `json:"job"`
+	// hash identifies its Pod spec without the images.
+	Hash string `json:"hash"`
+	// images has the image of each container.
+	Images []string `json:"images,omitempty"`
+}
+
 // JobSpec configures a pre-promotion Job, which succeeds if the containers of its template succeed.
 // Injected sidecars do not count.
 type JobSpec struct {

@@ -138,6 +138,8 @@ type ReleaseStatus struct {
 	// usedHooks identifies the last hooks that a revision has taken. A Helm rollback applies no hooks, so these stay in
 	// the namespace, and must not create a new candidate.
 	UsedHooks string `json:"usedHooks,omitempty" status:"internal"`
+	// knownHooks has the hooks that the webhook allows although the spec does not name them. Unset if there are none.
+	KnownHooks *KnownHooks `json:"knownHooks,omitempty" status:"internal"`
 
 	// unmanagedWorkloads lists the objects of the same chart or application that no approval covers, such as a StatefulSet or an Ingress.
 	// The operator looks for them while there is a candidate. Unset if there are none.

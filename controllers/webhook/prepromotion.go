@@ -12,7 +12,9 @@ import (
 	"strings"
 
 	"gomodules.xyz/jsonpatch/v2"
+	admissionv1 "k8s.io/api/admission/v1"
 	batchv1 "k8s.io/api/batch/v1"
+	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/webhook/admission"
 
@@ -30,13 +32,15 @@ const JobPath = "/mutate-batch-v1-job"
 
 // HandleJob signs who creates a Job of an application, and holds it if a jobRef names it. See package hook.
 //
-// It also holds such a Job whose Pods a policy denies. The deployment tool would wait for that Job until it times out, and the Release
-// that names the hook may be later in the same apply.
+// It denies a pre-upgrade hook that the Release of its application does not name. See judgeNewHook.
+//
+// It also holds any other such Job whose Pods a policy denies. The deployment tool would wait for that Job until it times out, and the
+// Release that names the hook may be later in the same apply.
 // See https://helm.sh/docs/topics/charts_hooks/
 func (w *Webhook) HandleJob(ctx context.Context, req admission.Request) admission.Response {
 	job := &batchv1.Job{}
-	if len(req.Object.Raw) > maxWorkloadBytes || json.Unmarshal(req.Object.Raw, job) != nil {
-		return admission.Allowed("")
+	if err := json.Unmarshal(req.Object.Raw, job); err != nil {
+		return admission.Denied(fmt.Sprintf("You cannot create this Job, because the webhook cannot decode it: %v.", err))
 	}
 	job.Namespace = req.Namespace
 	if hook.TimeOf(job) == hook.AtOtherEvents {
@@ -48,17 +52,32 @@ func (w *Webhook) HandleJob(ctx context.Context, req admission.Request) admissio
 		return admission.Allowed("")
 	}
 	if err != nil {
-		return retryLater(fmt.Sprintf("You cannot run Job %s now, because the API server does not say "+
-			"whether it has to wait for an approval: %v.", job.Name, err))
+		return retryHookLater("Job", search.job, err)
 	}
 	problem := w.findHookProblem(ctx, job)
 	if reference != nil && problem != "" {
 		return admission.Denied(fmt.Sprintf("You cannot use this Job as %s of Release %s.\n%s.", reference.use, reference.release, problem))
 	}
 
+	policy := w.findDenyingPolicy(ctx, job)
+	var verdict hookVerdict
+	if reference == nil && (policy == "" || problem == "") { // with both, no entry would help
+		verdict, err = w.judgeNewHook(ctx, req, newHook{Job: job, kind: string(v1alpha2.JobKind), policy: policy, problem: problem})
+		if err != nil {
+			return retryHookLater("Job", search.job, err)
+		}
+	}
+
 	held := job.DeepCopy()
 	var warnings []string
-	switch policy := w.findDenyingPolicy(ctx, job); {
+	switch {
+	case verdict.denial != "":
+		return admission.Denied(verdict.denial)
+	case verdict.heldFor != "":
+		hook.Hold(held)
+		warnings = append(warnings, fmt.Sprintf("Job %s does not run now, because a promoted revision of Release %s has a jobRef for it. "+
+			"A rollback runs no such Job. For a new revision, name it in spec.prePromotionJobs or spec.immediateHooks",
+			search.job, verdict.heldFor))
 	case reference != nil:
 		hook.Hold(held)
 		if hook.TimeOf(job) == hook.AfterUpgrade && !reference.use.IsCheck {
@@ -89,6 +108,25 @@ func (w *Webhook) HandleJob(ctx context.Context, req admission.Request) admissio
 		)
 	}
 	return allowConfig(ctx, req, admission.Patched("", patch...).WithWarnings(warnings...), err)
+}
+
+// denyNewHookPod applies judgeNewHook to a hook that is a bare Pod. isDenied is false for each other request.
+func (w *Webhook) denyNewHookPod(ctx context.Context, req admission.Request) (response admission.Response, isDenied bool) {
+	var pod corev1.Pod
+	if req.Kind.Kind != "Pod" || req.Operation != admissionv1.Create || json.Unmarshal(req.Object.Raw, &pod) != nil {
+		return response, false
+	}
+	job := &batchv1.Job{ObjectMeta: pod.ObjectMeta}
+	job.Namespace = req.Namespace
+	job.Spec.Template.Spec = pod.Spec
+	if !hook.NeedsName(job) || w.findDenyingPolicy(ctx, job) != "" { // the admission policy denies such a Pod
+		return response, false
+	}
+	verdict, err := w.judgeNewHook(ctx, req, newHook{Job: job, kind: "Pod", problem: "For that, turn it into a Job"})
+	if err != nil {
+		return retryHookLater("Pod", pod.Name, err), true
+	}
+	return admission.Denied(verdict.denial), verdict.denial != ""
 }
 
 // handleHookOfOtherEvent keeps Helm or Argo CD from waiting for a hook whose Pods a policy denies. A rollback or an uninstall goes on

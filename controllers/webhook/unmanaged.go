@@ -91,8 +91,12 @@ func (w *Webhook) releaseOfRun(ctx context.Context, namespace string, job *anyWo
 }
 
 // handleUnmanagedWorkload warns about a workload that belongs to no Release. It cannot deny a Deployment or CronJob, because Helm
-// creates these before their Release. It denies only a change that would terminate running Pods without a replacement.
+// creates these before their Release. It denies only a change that would terminate running Pods without a replacement, and a Pod that is
+// a new hook.
 func (w *Webhook) handleUnmanagedWorkload(ctx context.Context, req admission.Request) admission.Response {
+	if denial, isDenied := w.denyNewHookPod(ctx, req); isDenied {
+		return denial
+	}
 	allowed := admission.Allowed("")
 	var workload anyWorkload
 	if err := json.Unmarshal(req.Object.Raw, &workload); err != nil {
@@ -278,9 +282,11 @@ func unmanagedWorkloadWarning(req admission.Request, workload *anyWorkload, verd
 	case req.Kind.Kind == "Job" && hook.IsOrdinaryJobOfChart(&workload.Metadata):
 		return fmt.Sprintf("%s is new, and waits a few seconds for a Release to name it in spec.prePromotionJobs. Otherwise, %s",
 			name, result)
+	case req.Kind.Kind == "Job" && hookTime == hook.BeforeUpgrade:
+		return fmt.Sprintf("%s belongs to no Release, so %s. "+
+			"Name it in a jobRef in spec.prePromotionJobs, unless spec.immediateHooks names it", name, result)
 	case req.Kind.Kind == "Job":
-		return fmt.Sprintf("%s belongs to no Release, so %s. Name it in a jobRef in spec.prePromotionJobs, or %s. "+
-			"Helm creates hooks before a Release, so a new jobRef holds a hook from the next upgrade on", name, result, ask)
+		return fmt.Sprintf("%s belongs to no Release, so %s. Name it in a jobRef in spec.prePromotionJobs, or %s", name, result, ask)
 	}
 	return fmt.Sprintf("%s belongs to no Release, so %s. "+
 		"A Release can run only Deployments and CronJobs: use one of these, or %s", name, result, ask)

@@ -34,6 +34,7 @@ import (
 	"sync"
 	"time"
 
+	"gomodules.xyz/jsonpatch/v2"
 	admissionv1 "k8s.io/api/admission/v1"
 	"k8s.io/apimachinery/pkg/api/equality"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -185,7 +186,11 @@ func (w *Webhook) reviewRelease(ctx context.Context, req admission.Request) (adm
 		return admission.Allowed(""), ""
 	}
 
+	var removals []jsonpatch.Operation
 	r, err := newRequest(req)
+	if err == nil {
+		r, removals, err = withoutSupersededEntry(r)
+	}
 	if err != nil {
 		return responseForError(err, http.StatusBadRequest, "Malformed")
 	}
@@ -210,10 +215,12 @@ func (w *Webhook) reviewRelease(ctx context.Context, req admission.Request) (adm
 	}
 
 	operations := slices.Concat(
+		removals,
 		patchAnnotations(sentAnnotations, r.annotations),
 		w.ensureFinalizer(r),
 		defaultReplicas(r),
 		labelReferences(r),
+		disownHookEntries(r),
 		rebaseManifest(req, r.old, r.new),
 	)
 	return admission.Patched("", operations...).WithWarnings(r.warnings...), ""

@@ -19,6 +19,7 @@ import (
 	"github.com/countersign/countersign/internal/rollout/traffic"
 	"github.com/countersign/countersign/internal/rollout/verification"
 	"github.com/countersign/countersign/internal/rollout/world"
+	"github.com/countersign/countersign/internal/workload/hook"
 )
 
 // Each field of the status has one owner, so no stage can undo what another one did.
@@ -43,6 +44,7 @@ func TestEachFieldHasOneOwner(t *testing.T) {
 		Release: v1alpha2.Release{Status: full, ObjectMeta: metav1.ObjectMeta{DeletionTimestamp: &metav1.Time{}}},
 		Newest:  world.Newest{Apply: world.Apply{UsedHooks: "x"}},
 	}
+	in.Hooks.InNamespace = []hook.Stored{{Ran: true, Run: &v1alpha2.HookRun{Hash: "x"}}}
 	flow := traffic.FromStatus(in)
 	active := promoted.Load(in)
 	cand := candidate.FromStatus(in, flow, active)

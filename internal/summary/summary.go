@@ -105,6 +105,10 @@ func Of(before, after *revision.Revision, changes []Change, facts Facts) Summary
 	if others := describeUnmanagedWorkloads(facts.UnmanagedWorkloads); others != "" {
 		s.Answers = append(s.Answers, Answer{"Not covered", others})
 	}
+	if hooks := after.Spec.ImmediateHooks; len(hooks) > 0 {
+		answer := strings.Join(hooks, ", ") + ". They run at each deployment, before any approval"
+		s.Answers = append(s.Answers, Answer{"Immediate hooks", answer})
+	}
 	s.Answers = append(s.Answers,
 		Answer{"Reason", facts.describeReason()},
 		Answer{"Authors", facts.describeAuthors()},

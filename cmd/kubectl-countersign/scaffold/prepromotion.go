@@ -5,7 +5,6 @@ package scaffold
 
 import (
 	"cmp"
-	"regexp"
 	"slices"
 	"strconv"
 
@@ -34,6 +33,8 @@ func (a *application) addPrePromotionJobs() {
 			a.leaveOutside(job, "runs only at the installation, before any approval.")
 		case time == hook.AfterSync:
 			a.leaveOutside(job, "runs after the promotion. A pre-promotion Job or a check can name it if you make it a Sync hook.")
+		case problem != "" && hook.NeedsName(job):
+			a.leaveUnnamed(job, pattern, "cannot be a pre-promotion Job. "+problem+".")
 		case problem != "":
 			a.leaveOutside(job, "cannot be a pre-promotion Job. "+problem+".")
 		case time == hook.NoHook:
@@ -51,12 +52,21 @@ func (a *application) addPrePromotionJobs() {
 	if len(items) == 0 {
 		return
 	}
+	if slices.ContainsFunc(items, func(item entry) bool { return hook.NeedsName(item.object) }) {
+		a.addComment("If a hook has to run before the approval, such as a backup, name it in immediateHooks instead.")
+	}
 	a.addComment("If a Job gets a new name with each upgrade, replace the end of that name with *.")
 	if slices.ContainsFunc(items, func(item entry) bool { return !hook.PrecedesInstallation(item.object) }) {
 		a.addComment("A hook that helm install does not create in time is optional, so that the first promotion does not wait for it.")
 	}
 	a.addList("prePromotionJobs", maxJobs, items)
 	a.nameMissingConfig()
+}
+
+// leaveUnnamed is for a pre-upgrade hook that no jobRef can run. Only the team knows whether it is safe before the approval.
+func (a *application) leaveUnnamed(object Object, pattern, why string) {
+	a.leaveOutside(object, why+" The webhook denies such a hook unless the Release names it. "+
+		"If it is safe to run before the approval, add this to the spec:\nimmediateHooks: ["+quoteName(pattern)+"]")
 }
 
 func (a *application) explainPostUpgrade(job Object, pattern string) string {
@@ -79,17 +89,12 @@ func (a *application) accountOf(job *batchv1.Job) Object {
 	return cmp.Or[Object](a.manifests.Find("ServiceAccount", unknown.Name), unknown)
 }
 
-// changingEnd matches the last words of a name if they look like a revision, a version, a time or a hash.
-var changingEnd = regexp.MustCompile(`(-(v?[0-9][.0-9a-z]*|[a-z]+[0-9][0-9a-z]{2,}|[a-z]{3,}[0-9][0-9a-z]))+$`)
-
 // namePattern returns the name by which a jobRef finds its Job in each upgrade: shop-migrate-* for shop-migrate-17. It returns the
 // whole name if the star would also match another Job, as with shop-migrate-1 and shop-migrate-2.
 func namePattern(job *batchv1.Job, all []*batchv1.Job) string {
-	if job.Name == "" {
-		return job.GenerateName + "*"
-	}
-	ref := v1alpha2.HookRef{Name: changingEnd.ReplaceAllString(job.Name, "-*")}
-	if slices.ContainsFunc(all, func(other *batchv1.Job) bool { return other.Name != job.Name && ref.Matches(other.Name) }) {
+	ref := v1alpha2.HookRef{Name: hook.NamePattern(job.Name, job.GenerateName)}
+	matchesOther := func(other *batchv1.Job) bool { return other.Name != job.Name && ref.Matches(other.Name) }
+	if job.Name != "" && slices.ContainsFunc(all, matchesOther) {
 		return job.Name
 	}
 	return ref.Name

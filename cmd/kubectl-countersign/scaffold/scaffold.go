@@ -359,7 +359,12 @@ func (a *application) nameUnmanagedWorkloads() {
 		}
 		switch KindOf(object) {
 		case "StatefulSet", "DaemonSet", "ReplicaSet", "Pod":
-			a.leaveOutside(object, "changes immediately, and Countersign does not roll it back.")
+			if KindOf(object) == "Pod" && hook.NeedsName(object) {
+				pattern := hook.NamePattern(object.GetName(), object.GetGenerateName())
+				a.leaveUnnamed(object, pattern, "is a hook, and only a Job can be a pre-promotion Job.")
+			} else {
+				a.leaveOutside(object, "changes immediately, and Countersign does not roll it back.")
+			}
 		case "Deployment", "CronJob":
 			if isHook(object) {
 				a.leaveOutside(object, "is a hook, and only a Job can be a pre-promotion Job.")

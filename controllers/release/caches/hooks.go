@@ -121,9 +121,13 @@ func trimOtherJob(job client.Object) {
 	if !slices.Contains([]string{hook.Held, hook.HeldUntilNamed, hook.Completed}, state) {
 		state = ""
 	}
+	needsName := hook.NeedsName(job)
 	trimMetadata(job)
 	if isHook {
 		job.SetAnnotations(map[string]string{v1alpha2.HookAnnotation: state})
+	}
+	if isHook && needsName {
+		job.GetAnnotations()["helm.sh/hook"] = "pre-upgrade" // hook.NeedsName stays true
 	}
 }
 

@@ -40,7 +40,8 @@ import (
 	"github.com/countersign/countersign/internal/workload/hook"
 )
 
-// A hook that no Release references stays for keptFor, and a namespace has at most maxUnnamed of them.
+// A hook that no Release references stays for keptFor, and a namespace has at most maxUnnamed of them. The last run of a pre-upgrade hook
+// stays as long as its application may have a Release, because the webhook lets a rollback repeat it. See hook.Repeats.
 const (
 	keptFor    = time.Hour
 	maxUnnamed = 32
@@ -118,7 +119,12 @@ func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 		return reconcile.Result{}, err
 	}
 
-	wanted := selectWanted(mergeHooks(stored, r.withoutUninstalled(jobs.Items, stored, refs)), refs, r.Now())
+	var releases v1alpha2.ReleaseList
+	if err := r.Client.List(ctx, &releases, client.InNamespace(req.Name), client.UnsafeDisableDeepCopy); err != nil {
+		return reconcile.Result{}, err
+	}
+
+	wanted := selectWanted(mergeHooks(stored, r.withoutUninstalled(jobs.Items, stored, refs)), refs, releases.Items, r.Now())
 	if namespace.Labels[v1alpha2.GovernedLabel] != "true" && len(refs) == 0 {
 		wanted = nil
 	}
@@ -153,7 +159,9 @@ func (r *Reconciler) withoutUninstalled(
 // mergeHooks adds the hook Jobs that exist to the stored hooks. A Job replaces the stored hook with its name.
 func mergeHooks(stored []hook.Stored, jobs []metav1.PartialObjectMetadata) (all []hook.Stored) {
 	for _, job := range jobs {
-		all = append(all, hook.Stored{Job: job.Name, UID: string(job.UID), Time: job.CreationTimestamp.Time})
+		one := hook.Stored{Job: job.Name, UID: string(job.UID), Time: job.CreationTimestamp.Time}
+		one.IsOrdinary = !hook.NeedsName(&job) // the cache tells only pre-upgrade hooks from other Jobs
+		all = append(all, one)
 	}
 	for _, old := range stored {
 		if !hasJob(all, old.Job) {
@@ -163,18 +171,33 @@ func mergeHooks(stored []hook.Stored, jobs []metav1.PartialObjectMetadata) (all 
 	return all
 }
 
-// selectWanted returns the newest hook for each jobRef, and the other hooks that a Release can still come for.
-func selectWanted(all []hook.Stored, refs []*v1alpha2.HookRef, now time.Time) (wanted []hook.Stored) {
+// selectWanted returns the newest hook for each jobRef, and the other hooks that a Release can still come for or a rollback can repeat.
+func selectWanted(all []hook.Stored, refs []*v1alpha2.HookRef, releases []v1alpha2.Release, now time.Time) (wanted []hook.Stored) {
 	for _, ref := range refs {
 		if i := hook.Newest(all, ref); i >= 0 {
 			wanted = append(wanted, all[i])
 		}
 	}
 
-	isNamedOrOld := func(one hook.Stored) bool { return hook.IsNamed(refs, one.Job) || now.Sub(one.Time) > keptFor }
+	isNamedOrOld := func(one hook.Stored) bool {
+		isOld := now.Sub(one.Time) > keptFor
+		return hook.IsNamed(refs, one.Job) || (isOld && !mayBeRepeated(one, all, releases))
+	}
 	unnamed := slices.DeleteFunc(slices.Clone(all), isNamedOrOld)
 	slices.SortStableFunc(unnamed, func(a, b hook.Stored) int { return b.Time.Compare(a.Time) })
 	return append(wanted, unnamed[:min(len(unnamed), maxUnnamed)]...)
+}
+
+func mayBeRepeated(one hook.Stored, all []hook.Stored, releases []v1alpha2.Release) bool {
+	mayBeOfApplication := func(rel v1alpha2.Release) bool {
+		name := application.Of(&rel)
+		return rel.DeletionTimestamp == nil && (name == one.Application || name == "" || one.Application == "")
+	}
+	if one.IsOrdinary || one.IsAfterUpgrade || !slices.ContainsFunc(releases, mayBeOfApplication) {
+		return false
+	}
+	last := hook.Newest(all, &v1alpha2.HookRef{Name: hook.NamePattern(one.Job, "")})
+	return all[last].Job == one.Job
 }
 
 func hasJob(hooks []hook.Stored, job string) bool {
@@ -187,7 +210,9 @@ func (r *Reconciler) handleJob(
 ) error {
 	i := slices.IndexFunc(stored, func(one hook.Stored) bool { return one.UID == string(metadata.UID) })
 	isStored := i >= 0
-	if !isStored && hasJob(wanted, metadata.Name) {
+	// An earlier version has stored such a hook. Storing a named one again could change the content of a revision.
+	lacksRun := isStored && stored[i].Ran && stored[i].Run == nil && hook.NeedsName(metadata) && !hook.IsNamed(refs, metadata.Name)
+	if (!isStored || lacksRun) && hasJob(wanted, metadata.Name) {
 		job := &batchv1.Job{}
 		err := r.Live.Get(ctx, client.ObjectKeyFromObject(metadata), job)
 		if err != nil {
@@ -288,6 +313,10 @@ func (r *Reconciler) storeJob(ctx context.Context, job *batchv1.Job, isNamed, ra
 		}
 	}
 
+	if hook.NeedsName(job) {
+		stored.Run = identifyRun(job, stored.Config)
+	}
+
 	withoutBulkyMetadata(job)
 	secret, err := hook.NewSecret(stored, job, config)
 	if err != nil {
@@ -306,6 +335,19 @@ func (r *Reconciler) storeJob(ctx context.Context, job *batchv1.Job, isNamed, ra
 		return fmt.Errorf("another Secret has the name %s; delete it, or rename the Job", secret.Name)
 	}
 	return err
+}
+
+// maxImageBytes limits the images of one run, which become part of the status of a Release.
+const maxImageBytes = 1 << 10
+
+// identifyRun returns hook.Stored.Run. A ConfigMap that is a hook too often has the script or the SQL, and the webhook cannot read it.
+func identifyRun(job *batchv1.Job, config []v1alpha2.ConfigRef) *v1alpha2.HookRun {
+	run := hook.RunOf(job)
+	hasScript := slices.ContainsFunc(config, func(ref v1alpha2.ConfigRef) bool { return ref.Kind == v1alpha2.ConfigMap })
+	if hasScript || len(fmt.Sprint(run.Images)) > maxImageBytes {
+		return &v1alpha2.HookRun{}
+	}
+	return &run
 }
 
 func withoutBulkyMetadata(object client.Object) client.Object {

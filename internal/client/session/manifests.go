@@ -8,6 +8,7 @@ import (
 	"errors"
 
 	appsv1 "k8s.io/api/apps/v1"
+	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -15,15 +16,23 @@ import (
 	"github.com/countersign/countersign/api/v1alpha2"
 	"github.com/countersign/countersign/internal/client/view"
 	"github.com/countersign/countersign/internal/server/paging"
+	"github.com/countersign/countersign/internal/workload/hook"
 )
 
-// Manifests reads the Deployments of the namespace's Releases, with its Services and claims. It leaves out what the user may not list.
+// Manifests reads the Deployments of the namespace's Releases, with its Services, claims and hooks. It leaves out what the user may
+// not list.
 func (s *Session) Manifests(ctx context.Context) (m view.Manifests, _ error) {
 	m.AccessModes = map[string][]corev1.PersistentVolumeAccessMode{}
 	addDeployment := func(deployment *appsv1.Deployment) { m.AddSource(deployment) }
 	addService := func(svc *corev1.Service) { m.Services = append(m.Services, *svc) }
 	addClaim := func(claim *corev1.PersistentVolumeClaim) { m.AccessModes[claim.Name] = claim.Spec.AccessModes }
+	addHook := func(job *batchv1.Job) {
+		if hook.NeedsName(job) && job.Annotations[v1alpha2.HookAnnotation] == "" {
+			m.Hooks = append(m.Hooks, job.ObjectMeta)
+		}
+	}
 	err := errors.Join(
+		forEachVisible(ctx, s, "jobs", &batchv1.JobList{}, addHook),
 		forEachVisible(ctx, s, "deployments", &appsv1.DeploymentList{}, addDeployment, client.HasLabels{v1alpha2.TemplateOfLabel}),
 		forEachVisible(ctx, s, "services", &corev1.ServiceList{}, addService),
 		forEachVisible(ctx, s, "persistentvolumeclaims", &corev1.PersistentVolumeClaimList{}, addClaim),

@@ -83,6 +83,7 @@ func newRESTMapper() meta.RESTMapper {
 		corev1.SchemeGroupVersion.WithKind("Pod"),
 		corev1.SchemeGroupVersion.WithKind("Event"),
 		batchv1.SchemeGroupVersion.WithKind("CronJob"),
+		batchv1.SchemeGroupVersion.WithKind("Job"),
 		corev1.SchemeGroupVersion.WithKind("Service"),
 		discoveryv1.SchemeGroupVersion.WithKind("EndpointSlice"),
 		corev1.SchemeGroupVersion.WithKind("ConfigMap"),

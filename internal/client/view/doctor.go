@@ -150,6 +150,7 @@ func CheckupOf(installed *Installation) Checkup {
 	}
 	c.listWarnings(installed.Releases)
 	c.checkHazards(installed)
+	c.checkHooks(installed)
 	c.checkRecordStore(installed.Records)
 	c.checkLogin(installed)
 	c.checkGroups(installed)

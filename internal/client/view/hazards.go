@@ -5,6 +5,7 @@ package view
 
 import (
 	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/utils/ptr"
 
 	"github.com/countersign/countersign/api/v1alpha2"
@@ -18,6 +19,8 @@ import (
 type Manifests struct {
 	resolved.Objects
 	Services []corev1.Service
+	// Hooks has the metadata of the pre-upgrade hook Jobs that exist.
+	Hooks []metav1.ObjectMeta
 	// AccessModes are those of the PersistentVolumeClaims, by name.
 	AccessModes map[string][]corev1.PersistentVolumeAccessMode
 }

@@ -164,6 +164,8 @@ func withHooksOf(w *world.World, newest world.Newest, known *revision.Revision) 
 //
 // For example, v1 has no pre-promotion Jobs, and the active revision v2 added the Job migrate. After helm rollback, the Deployment is
 // that of v1, and the Release is still that of v2. The result then has no Jobs, and the SpecHash and RevisionHash of v1.
+//
+// The same goes for spec.immediateHooks, which can also get an entry only because the webhook has denied the hook of this rollback.
 func withJobsOfRollbackTarget(w *world.World, written world.Newest) (restored world.Newest, isRestored bool) {
 	status := &w.Release.Status
 	if status.Active == nil {
@@ -180,12 +182,16 @@ func withJobsOfRollbackTarget(w *world.World, written world.Newest) (restored wo
 	if to == nil {
 		return world.Newest{}, false
 	}
-	releaseIsUnchanged := from.SpecHash == written.SpecHash && to.SpecHash != written.SpecHash
-	if !releaseIsUnchanged || !rollbackRestoresObjects(w, from, &to.Revision) {
+	releaseIsUnchanged := from.SpecHash == written.SpecHash
+	differsOnlyInList := !slices.Equal(written.Spec.Written.ImmediateHooks, to.Spec.ImmediateHooks) &&
+		equality.Semantic.DeepEqual(written.Spec.Written.PrePromotionJobs, to.Spec.PrePromotionJobs)
+	hasLeftovers := to.SpecHash != written.SpecHash && (releaseIsUnchanged || differsOnlyInList)
+	if !hasLeftovers || !rollbackRestoresObjects(w, from, &to.Revision) {
 		return world.Newest{}, false
 	}
 
 	written.Spec.Written.PrePromotionJobs = to.Spec.PrePromotionJobs
+	written.Spec.Written.ImmediateHooks = to.Spec.ImmediateHooks
 	written.SpecHash, _ = digest.SpecHash(written.Spec.Written) // an empty hash matches no revision
 	restored = withHooksOf(w, written, &to.Revision)
 	restored.Apply.UsedHooks = status.UsedHooks

@@ -31,6 +31,7 @@ import (
 	"github.com/countersign/countersign/internal/approval/authors"
 	"github.com/countersign/countersign/internal/revision"
 	"github.com/countersign/countersign/internal/rollout/adoption"
+	"github.com/countersign/countersign/internal/rollout/apply"
 	"github.com/countersign/countersign/internal/rollout/checklist"
 	"github.com/countersign/countersign/internal/rollout/colors"
 	"github.com/countersign/countersign/internal/rollout/effect"
@@ -230,6 +231,7 @@ func (c *Candidate) FillStatus(status *v1alpha2.ReleaseStatus) {
 	status.SourceUIDs = c.sourceUIDs
 	status.UsedCauses = c.usedCauses
 	status.UsedHooks = c.usedHooks()
+	status.KnownHooks = apply.KnownHooks(c.in)
 	status.PrePromotionJobs = c.PrePromotionJobs
 }
 

@@ -232,7 +232,7 @@ func (u *Planner) hooksOutsideApproval() (hooks []v1alpha2.UnmanagedWorkloadStat
 		case isOlderThanSwitch:
 		case stored.Ran && (isReferenced || concernsCandidate):
 			hooks = append(hooks, entry)
-		case concernsCandidate && !stored.IsNamed:
+		case concernsCandidate && (!stored.IsNamed || hook.IsImmediate(&u.in.Spec.Written, stored.Job)):
 			entry.State = v1alpha2.HookSkipped
 			hooks = append(hooks, entry)
 		}

@@ -29,6 +29,12 @@ const (
 	InstanceLabel = "app.kubernetes.io/instance"
 )
 
+// Flux gives these labels to the objects of a HelmRelease. They name the HelmRelease, which can differ from Helm's release.
+const (
+	HelmReleaseLabel          = "helm.toolkit.fluxcd.io/name"
+	HelmReleaseNamespaceLabel = "helm.toolkit.fluxcd.io/namespace"
+)
+
 // maxName is Kubernetes' limit for the name of an Application or a Kustomization.
 const maxName = 253
 
@@ -36,14 +42,39 @@ const maxName = 253
 func Of(object metav1.Object) string {
 	annotations := object.GetAnnotations()
 	labels := object.GetLabels()
-	argoName, _, _ := strings.Cut(annotations[ArgoAnnotation], ":")
-	name := cmp.Or(annotations[HelmAnnotation], argoName, labels[FluxLabel], labels[InstanceLabel])
+	name := cmp.Or(annotations[HelmAnnotation], argoApplicationOf(object), labels[FluxLabel], labels[InstanceLabel])
 	return strings.Clone(name[:min(len(name), maxName)])
+}
+
+// IsKnown reports whether an object has any mark that Includes can compare.
+func IsKnown(object metav1.Object) bool { return Of(object) != "" || IsOfFlux(object) }
+
+// Includes reports whether the application of a hook also has another object. It compares the most specific mark of the hook, because
+// two applications of Argo CD or Flux can have the same InstanceLabel.
+func Includes(hook, other metav1.Object) bool {
+	hasSameLabel := func(key string) bool { return hook.GetLabels()[key] == other.GetLabels()[key] }
+	switch instance := hook.GetLabels()[InstanceLabel]; {
+	case argoApplicationOf(hook) != "":
+		return argoApplicationOf(hook) == argoApplicationOf(other)
+	case hook.GetLabels()[HelmReleaseLabel] != "":
+		return hasSameLabel(HelmReleaseLabel) && hasSameLabel(HelmReleaseNamespaceLabel)
+	case hook.GetAnnotations()[HelmAnnotation] != "":
+		return hook.GetAnnotations()[HelmAnnotation] == other.GetAnnotations()[HelmAnnotation]
+	case hook.GetLabels()[FluxLabel] != "":
+		return hasSameLabel(FluxLabel)
+	default:
+		return instance != "" && (hasSameLabel(InstanceLabel) || Of(other) == instance)
+	}
+}
+
+func argoApplicationOf(object metav1.Object) string {
+	name, _, _ := strings.Cut(object.GetAnnotations()[ArgoAnnotation], ":")
+	return name
 }
 
 // IsOfFlux reports whether a Kustomization or a HelmRelease applies an object.
 func IsOfFlux(object metav1.Object) bool {
-	return object.GetLabels()[FluxLabel] != "" || object.GetLabels()["helm.toolkit.fluxcd.io/name"] != ""
+	return object.GetLabels()[FluxLabel] != "" || object.GetLabels()[HelmReleaseLabel] != ""
 }
 
 // IsOfPlatform reports whether an object belongs to no application: a ServiceAccount token, or an unmarked object that has a controller.

@@ -46,6 +46,8 @@ type Stored struct {
 	// IsOrdinary is true for a Job without a hook annotation. The deployment tool does not wait for it before the other
 	// objects.
 	IsOrdinary bool `json:"isOrdinary,omitempty"`
+	// Run identifies what a pre-upgrade hook has run. It is nil for other Jobs, and empty if the webhook cannot recognize a repetition.
+	Run *v1alpha2.HookRun `json:"run,omitempty"`
 	// IsAfterUpgrade is true for a post-upgrade hook.
 	IsAfterUpgrade bool `json:"isAfterUpgrade,omitempty"`
 	// Config are the ConfigMaps and Secrets of the Job that are hooks too.

@@ -41,7 +41,7 @@ func TestScenarios(t *testing.T) {
 
 // scenarios returns all scenarios. The long ones are first, so that the run does not end with one of them alone.
 func scenarios() []scenario {
-	all := slices.Concat(fluxScenarios, argoCDScenarios)
+	all := slices.Concat(newHookScenarios, fluxScenarios, argoCDScenarios)
 	for _, s := range []scenario{
 		{name: "install", run: install},
 		{name: "adoption", run: adoption},

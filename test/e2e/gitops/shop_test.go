@@ -40,6 +40,10 @@ type values struct {
 	// API is the strategy of a second Deployment with a Service. If it is empty, the chart has neither.
 	API v1alpha2.Strategy
 
+	// NewHooks adds a migration and a backup, which Helm and Argo CD run before an upgrade. ReleaseField has more fields of the Release.
+	NewHooks     bool
+	ReleaseField string
+
 	NoRelease, NoColors, Checked, SecondService, Worker, CronJob, Hook, Migration, Waves bool
 }
 

@@ -110,6 +110,28 @@ spec:
       restartPolicy: Never
       containers: [{name: app, image: "countersign.local/demoapp:{{.Image}}", imagePullPolicy: Never, args: [report]}]
 {{- end}}
+{{- if .NewHooks}}
+---
+apiVersion: batch/v1
+kind: Job
+metadata: {name: backup, annotations: {helm.sh/hook: pre-upgrade, helm.sh/hook-weight: "1"}}
+spec:
+  template:
+    metadata: {labels: {app: backup}}
+    spec:
+      restartPolicy: Never
+      containers: [{name: app, image: "countersign.local/demoapp:v1", imagePullPolicy: Never, args: [report]}]
+---
+apiVersion: batch/v1
+kind: Job
+metadata: {name: migrate, annotations: {helm.sh/hook: pre-upgrade, helm.sh/hook-weight: "2"}}
+spec:
+  template:
+    metadata: {labels: {app: migrate}}
+    spec:
+      restartPolicy: Never
+      containers: [{name: app, image: "countersign.local/demoapp:{{.Image}}", imagePullPolicy: Never, args: [report]}]
+{{- end}}
 {{- if not .NoRelease}}
 ---
 apiVersion: countersign.dev/v1alpha2
@@ -129,6 +151,9 @@ spec:
   {{- end}}
   services: [{name: shop}{{if .SecondService}}, {name: admin}{{end}}{{if .API}}, {name: api}{{end}}]
   observationSeconds: {{or .Observation 2}}
+  {{- with .ReleaseField}}
+  {{.}}
+  {{- end}}
   {{- if .Checked}}
   checks: {postPromotion: [{name: live, http: {path: /healthz, port: 8080}}]}
   {{- end}}
