@@ -10,8 +10,8 @@ import (
 )
 
 // BreakGlass defines who may promote a candidate in an emergency, despite missing
-// approvals or a closed window. It does not override a change freeze, a veto, a failed
-// check or missing Pods. Another person must review each use afterwards.
+// approvals or a closed window. It does not override a change freeze, a failed check, missing Pods, or the
+// veto of an author or of a rule with canVeto: true. Another person must review each use afterwards.
 type BreakGlass struct {
 	// groups lists the groups whose members may use break-glass, by Kubernetes group name. Authors
 	// of the revision cannot use it. If an author is unknown, two members must request it.
