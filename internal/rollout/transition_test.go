@@ -71,7 +71,7 @@ func transitions() map[string]transition {
 		"startBeforeApproval": {startsEarly, true, func(w *model) bool {
 			return w.records[revision.ObjectName("shop", w.rel.Status.Active.Digest)].Stored.Workloads[0].StartBeforeApproval
 		}},
-		"immediateHooks": {func(s *v1alpha2.ReleaseSpec) { s.ImmediateHooks = []string{"backup"} }, true, released},
+		"immediateHooks":   {func(s *v1alpha2.ReleaseSpec) { s.ImmediateHooks = []string{"backup"} }, true, released},
 		"keepPreviousPods": {func(s *v1alpha2.ReleaseSpec) { s.KeepPreviousPods = true }, true, released},
 		"irreversible":     {func(s *v1alpha2.ReleaseSpec) { s.Irreversible = true }, true, active(func(a *v1alpha2.ActiveStatus) bool { return a.Irreversible })},
 		"abortScaleDownDelaySeconds": {func(s *v1alpha2.ReleaseSpec) { s.AbortScaleDownDelaySeconds = ptr(int32(60)) }, false, func(w *model) bool {
