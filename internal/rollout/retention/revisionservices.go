@@ -56,7 +56,7 @@ func hasLabel(status *v1alpha2.ReleaseStatus, label string) bool {
 	if status.Candidate != nil && status.Candidate.RevisionHash == strings.TrimSuffix(label, v1alpha2.FirstPodSuffix) {
 		return true
 	}
-	if status.Adopted != nil && status.Adopted.RevisionHash == label {
+	if status.Active == nil && status.Adopted != nil && status.Adopted.RevisionHash == label { // Later, it is a promoted revision, or none.
 		return true
 	}
 	return slices.ContainsFunc(status.PromotedRevisions(), func(of *v1alpha2.RevisionStatus) bool { return of.Label() == label })
