@@ -29,7 +29,7 @@ import (
 //	is in spec.immediateHooks                                         runs, or is denied if a policy denies its Pods
 //	has a jobRef in the active revision or the rollback target        is held, because a revert restores that jobRef next
 //	is an immediate hook of one of these revisions                    runs
-//	may be created by helm rollback, uninstall or test                runs
+//	may be created by helm rollback, uninstall or test                runs, if it has run before or has a known image
 //	repeats a hook that has run, see hook.Repeats                     runs
 //	anything else                                                     is denied
 //
@@ -86,10 +86,13 @@ func (w *Webhook) judgeNewHook(ctx context.Context, req admission.Request, h new
 	}
 
 	run := hook.RunOf(h.Job)
-	mayBeOtherEvent := hook.HasOtherEvents(h) && !hook.HasNewVersion(run, knownImages)
+	hasSameName := func(earlier v1alpha2.HookRun) bool {
+		return hook.IsListed([]string{hook.NamePattern(h.Name, h.GenerateName)}, earlier.Job)
+	}
+	isFamiliar := slices.ContainsFunc(runs, hasSameName) || !hook.HasOnlyOtherImages(run, knownImages)
+	mayBeOtherEvent := hook.HasOtherEvents(h) && isFamiliar && !hook.HasNewVersion(run, knownImages)
 	isRepeated := slices.ContainsFunc(runs, func(earlier v1alpha2.HookRun) bool {
-		hasSameName := hook.IsListed([]string{hook.NamePattern(h.Name, h.GenerateName)}, earlier.Job)
-		return hasSameName && hook.Repeats(earlier, run, promotedImages)
+		return hasSameName(earlier) && hook.Repeats(earlier, run, promotedImages)
 	})
 	if mayBeOtherEvent || (isRepeated && h.policy == "") {
 		return verdict, nil

@@ -125,3 +125,11 @@ func HasNewVersion(run v1alpha2.HookRun, knownImages []string) bool {
 		return slices.ContainsFunc(knownImages, hasName) && !slices.ContainsFunc(knownImages, hasVersion)
 	})
 }
+
+// HasOnlyOtherImages reports whether some images are known, and a hook has none of them in any version. A migration tool is an example.
+func HasOnlyOtherImages(run v1alpha2.HookRun, knownImages []string) bool {
+	isKnown := func(image string) bool {
+		return slices.ContainsFunc(knownImages, func(known string) bool { return imageref.Parse(known).Name == imageref.Parse(image).Name })
+	}
+	return len(knownImages) > 0 && !slices.ContainsFunc(run.Images, isKnown)
+}
