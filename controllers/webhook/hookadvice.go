@@ -109,7 +109,7 @@ func describeNewHook(h newHook, rel *v1alpha2.Release, now time.Time) string {
 		lines = append(lines, "No jobRef can run it after the approval. "+h.problem+".")
 	}
 	if h.policy == "" {
-		lines = append(lines, "To run it immediately, like a backup:",
+		lines = append(lines, "To run it immediately, like a backup, or for a revert or a new Secret value:",
 			"  "+appendCommand(rel, "immediateHooks", len(rel.Spec.ImmediateHooks), pattern))
 	} else {
 		lines = append(lines, "To run it immediately, it also needs an exception in spec.unmanagedWorkloads from the platform team.")

@@ -165,7 +165,8 @@ func withHooksOf(w *world.World, newest world.Newest, known *revision.Revision) 
 // For example, v1 has no pre-promotion Jobs, and the active revision v2 added the Job migrate. After helm rollback, the Deployment is
 // that of v1, and the Release is still that of v2. The result then has no Jobs, and the SpecHash and RevisionHash of v1.
 //
-// The same goes for spec.immediateHooks, which can also get an entry only because the webhook has denied the hook of this rollback.
+// The same goes for the entries that people add to the Release in the cluster after the webhook has denied a hook. No manifest has
+// them, so no rollback removes them. A jobRef whose hook has arrived is meant to run.
 func withJobsOfRollbackTarget(w *world.World, written world.Newest) (restored world.Newest, isRestored bool) {
 	status := &w.Release.Status
 	if status.Active == nil {
@@ -182,10 +183,22 @@ func withJobsOfRollbackTarget(w *world.World, written world.Newest) (restored wo
 	if to == nil {
 		return world.Newest{}, false
 	}
+	hasJobsOf := func(stored *revision.Stored) bool {
+		if stored == nil {
+			return false
+		}
+		jobs := slices.DeleteFunc(slices.Clone(written.Spec.Written.PrePromotionJobs), func(job v1alpha2.PrePromotionJob) bool {
+			if job.JobRef == nil {
+				return false
+			}
+			_, hasArrived := written.Spec.Hooks[job.JobRef.Name]
+			hasSameName := func(other v1alpha2.PrePromotionJob) bool { return other.Name == job.Name }
+			return !hasArrived && !slices.ContainsFunc(stored.Spec.PrePromotionJobs, hasSameName)
+		})
+		return equality.Semantic.DeepEqual(jobs, stored.Spec.PrePromotionJobs)
+	}
 	releaseIsUnchanged := from.SpecHash == written.SpecHash
-	differsOnlyInList := !slices.Equal(written.Spec.Written.ImmediateHooks, to.Spec.ImmediateHooks) &&
-		equality.Semantic.DeepEqual(written.Spec.Written.PrePromotionJobs, to.Spec.PrePromotionJobs)
-	hasLeftovers := to.SpecHash != written.SpecHash && (releaseIsUnchanged || differsOnlyInList)
+	hasLeftovers := to.SpecHash != written.SpecHash && (releaseIsUnchanged || hasJobsOf(to) || hasJobsOf(w.StoredRevision(from.Digest)))
 	if !hasLeftovers || !rollbackRestoresObjects(w, from, &to.Revision) {
 		return world.Newest{}, false
 	}
