@@ -39,11 +39,17 @@ func ChangesOnlySecrets(before, after *Revision) bool {
 			}
 			changesSecret = true
 		case section.Kind == SectionDeployment && hasSameManifests:
+		case section.Kind == SectionParameters && !slices.ContainsFunc(section.Changes, isOtherThanImmediateHooks):
 		case slices.ContainsFunc(section.Changes, func(change jsondiff.Difference) bool { return !followsFromSecret(change) }):
 			return false
 		}
 	}
 	return changesSecret
+}
+
+// A new Secret value can need an entry in spec.immediateHooks, because its upgrade creates a hook. That list needs no approval to count.
+func isOtherThanImmediateHooks(change jsondiff.Difference) bool {
+	return !strings.HasPrefix(change.Path, "immediateHooks")
 }
 
 func followsFromSecret(change jsondiff.Difference) bool {
