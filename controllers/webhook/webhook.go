@@ -151,6 +151,7 @@ func (w *Webhook) SetupWithManager(mgr manager.Manager) error {
 	register(CheckTemplatePath, others.withOwnSmall(2), admission.HandlerFunc(handleCheckTemplate))
 	register(PinPath, others.withOwnSmall(2), admission.HandlerFunc(handlePinPod))
 	register(BudgetPath, others.withOwnSmall(2), admission.HandlerFunc(HandleBudget))
+	register(PaddingPath, others.withOwnSmall(2), admission.HandlerFunc(denyPadding))
 	register(DeletionPath, others.withOwnSmall(2), admission.HandlerFunc(w.handleDeletion))
 
 	shared := newLimiter(maxSmallRequests, maxLargeRequests)

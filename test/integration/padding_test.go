@@ -44,6 +44,17 @@ func TestNoUserMakesAWebhookFailOpen(t *testing.T) {
 		}
 	})
 
+	t.Run("padding passes no webhook that does not answer", func(t *testing.T) {
+		s.stopProcesses(t, s.Webhook)
+		defer startProcesses(t, s.Webhook)
+		job := s.hookJob("migrate-1", "countersign.local/migrations:v3", preUpgrade)
+		job.Object["status"] = fieldsOf{"conditions": emptyItems(1001)}
+		framework.ExpectDenied(t, "the hook", create(job), "padding.countersign.dev")
+		service := object(t, `{apiVersion: v1, kind: Service, metadata: {name: padded, namespace: `+s.Namespace+`}, spec: {ports: [{port: 80}]}}`)
+		service.Object["status"] = fieldsOf{"loadBalancer": fieldsOf{"ingress": emptyItems(1001)}}
+		framework.ExpectDenied(t, "the Service", create(service), "padding.countersign.dev")
+	})
+
 	t.Run("sec/972 a time that the webhook cannot decode", func(t *testing.T) {
 		deployment := object(t, `{apiVersion: apps/v1, kind: Deployment, metadata: {name: late, namespace: `+s.Namespace+`},
   spec: {selector: {matchLabels: {app: late}}, template: {metadata: {labels: {app: late}}, spec: {containers: [{name: app, image: late}]}}}}`)

@@ -572,3 +572,37 @@ webhooks:
     operations: [CREATE, UPDATE]
     resources: [pods, replicationcontrollers, deployments, replicasets, statefulsets, daemonsets, jobs, cronjobs]
     scope: Namespaced
+# The API server discards the status in these writes, but only after admission. Its empty items can grow so much in a review that the
+# webhooks above time out, and fail open. This one denies such a write, whether or not it answers.
+- name: padding.countersign.dev
+  admissionReviewVersions: [v1]
+  clientConfig:
+    service:
+      namespace: {{ .Release.Namespace }}
+      name: countersign-webhook
+      path: /deny-padding
+      port: 443
+  failurePolicy: Fail
+  matchPolicy: Equivalent
+  reinvocationPolicy: Never
+  sideEffects: None
+  timeoutSeconds: 5
+  namespaceSelector:
+    matchLabels:
+      admission.countersign.dev/governed: "true"
+    {{- with .Values.watchNamespaces }}
+    matchExpressions:
+    - {key: kubernetes.io/metadata.name, operator: In, values: {{ append . "countersign-probe" | toJson }}}
+    {{- end }}
+  matchConditions:
+  - name: has-a-padded-status
+    expression: >-
+      has(object.status) && type(object.status) == map && object.status.exists(k, [object.status[k]].exists(v,
+      type(v) == list && size(v) > 1000 || type(v) == map && v.exists(j, type(v[j]) == list && size(v[j]) > 1000))) &&
+      (oldObject == null || object.?status != oldObject.?status)
+  rules:
+  - apiGroups: ["", apps, batch, policy, countersign.dev]
+    apiVersions: ["*"]
+    operations: [CREATE, UPDATE]
+    resources: [pods, services, deployments, statefulsets, daemonsets, replicasets, jobs, cronjobs, poddisruptionbudgets, releases]
+    scope: Namespaced
