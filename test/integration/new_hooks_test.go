@@ -64,6 +64,18 @@ func TestANewMigrationHookWaitsForTheApproval(t *testing.T) {
 	}
 }
 
+func TestTheEntryForADeniedHookStopsNoRollback(t *testing.T) {
+	sharedPool.join(t)
+	s := openWholeChart(t)
+	s.ship(t, "v1", webOnly)
+	first := s.Release(t).Status.Active.Digest
+	s.ship(t, "v2", webOnly)
+	s.followDenial(t, "v3", webOnly+`, objects: [`+hookOfChart("shop-migrate", "pre-upgrade")+`]`, "prePromotionJobs")
+
+	s.helm.run(t, "rollback", "shop", "1")
+	s.AwaitActive(t, first)
+}
+
 func TestANewBackupHookRunsOnceItIsListed(t *testing.T) {
 	sharedPool.join(t)
 	s := openWholeChart(t)

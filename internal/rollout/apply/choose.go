@@ -183,22 +183,8 @@ func withJobsOfRollbackTarget(w *world.World, written world.Newest) (restored wo
 	if to == nil {
 		return world.Newest{}, false
 	}
-	hasJobsOf := func(stored *revision.Stored) bool {
-		if stored == nil {
-			return false
-		}
-		jobs := slices.DeleteFunc(slices.Clone(written.Spec.Written.PrePromotionJobs), func(job v1alpha2.PrePromotionJob) bool {
-			if job.JobRef == nil {
-				return false
-			}
-			_, hasArrived := written.Spec.Hooks[job.JobRef.Name]
-			hasSameName := func(other v1alpha2.PrePromotionJob) bool { return other.Name == job.Name }
-			return !hasArrived && !slices.ContainsFunc(stored.Spec.PrePromotionJobs, hasSameName)
-		})
-		return equality.Semantic.DeepEqual(jobs, stored.Spec.PrePromotionJobs)
-	}
-	releaseIsUnchanged := from.SpecHash == written.SpecHash
-	hasLeftovers := to.SpecHash != written.SpecHash && (releaseIsUnchanged || hasJobsOf(to) || hasJobsOf(w.StoredRevision(from.Digest)))
+	releaseIsUnchanged := from.SpecHash == written.SpecHash || hasOnlyLeftovers(written, w.StoredRevision(from.Digest))
+	hasLeftovers := to.SpecHash != written.SpecHash && (releaseIsUnchanged || hasOnlyLeftovers(written, to))
 	if !hasLeftovers || !rollbackRestoresObjects(w, from, &to.Revision) {
 		return world.Newest{}, false
 	}
@@ -209,6 +195,29 @@ func withJobsOfRollbackTarget(w *world.World, written world.Newest) (restored wo
 	restored = withHooksOf(w, written, &to.Revision)
 	restored.Apply.UsedHooks = status.UsedHooks
 	return restored, restored.RevisionHash == to.Hash()
+}
+
+// hasOnlyLeftovers reports whether a spec is that of a revision, except for spec.immediateHooks and for jobRefs whose hook never came.
+func hasOnlyLeftovers(written world.Newest, of *revision.Stored) bool {
+	if of == nil {
+		return false
+	}
+	spec := written.Spec.Written
+	spec.ImmediateHooks = of.Spec.ImmediateHooks
+	spec.PrePromotionJobs = slices.DeleteFunc(slices.Clone(spec.PrePromotionJobs), func(job v1alpha2.PrePromotionJob) bool {
+		hasSameName := func(other v1alpha2.PrePromotionJob) bool { return other.Name == job.Name }
+		if job.JobRef == nil || slices.ContainsFunc(of.Spec.PrePromotionJobs, hasSameName) {
+			return false
+		}
+		_, hasArrived := written.Spec.Hooks[job.JobRef.Name]
+		return !hasArrived
+	})
+	if len(spec.PrePromotionJobs) == len(written.Spec.Written.PrePromotionJobs) &&
+		slices.Equal(spec.ImmediateHooks, written.Spec.Written.ImmediateHooks) {
+		return false // This is the usual case, and saves a hash.
+	}
+	hash, _ := digest.SpecHash(spec) // an empty hash matches no revision
+	return hash == of.SpecHash
 }
 
 // rollbackRestoresObjects reports whether helm rollback would change anything that a revision consists of. It sends no hooks. If only
