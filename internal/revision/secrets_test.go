@@ -28,6 +28,11 @@ func TestChangesOnlySecrets(t *testing.T) {
 		}}
 	}
 	active := chart{secret: "db-222222222b", password: "p1", settings: "s1", checksum: "aaaaaaaa", image: "shop:v1", note: "aaaaaaaa"}
+	withHook := render(chart{secret: active.secret, password: "p2", settings: "s1", checksum: "aaaaaaaa", image: "shop:v1", note: "aaaaaaaa"})
+	withHook.Spec.ImmediateHooks = []string{"backup"}
+	if !revision.ChangesOnlySecrets(render(active), withHook) {
+		t.Error("the entry for a denied hook counts as another change")
+	}
 	for name, c := range map[string]struct {
 		change func(*chart)
 		want   bool
