@@ -99,14 +99,30 @@ func (s *shop) promoteUntilStable(t *testing.T, release *unstructured.Unstructur
 	return digest
 }
 
+// promoteBeforeTheMarks promotes v1 with fixed values, before anything shows that a controller renews its Secret.
+func (s *shop) promoteBeforeTheMarks(t *testing.T) (digest string) {
+	t.Helper()
+	annotate := func(change string) {
+		_, err := s.TryKubectl(t, framework.Admin, "annotate", "secret", "password", "-n", s.Namespace, "cert-manager.io/certificate-name"+change)
+		framework.Must(t, err)
+	}
+	annotate("-")
+	s.addThirdApprover(t)
+	s.Apply(t, "dev", s.configuredManifest(t, "v1"))
+	digest = s.AwaitTested(t)
+	s.voteConfigured(t, digest)
+	s.AwaitActive(t, digest)
+	s.AwaitStable(t)
+	annotate("=password")
+	s.awaitRisk(t, "trustedAutomation")
+	return digest
+}
+
 // The platform team notices the program when its first renewal waits for approval.
 func TestTrustAppliesToAWaitingCandidate(t *testing.T) {
 	sharedPool.join(t)
 	s := openRotatingShop(t)
-	s.addThirdApprover(t)
-	s.Apply(t, "dev", s.configuredManifest(t, "v1"))
-	s.voteConfigured(t, s.AwaitTested(t))
-	s.AwaitStable(t)
+	s.promoteBeforeTheMarks(t)
 	s.writeKey(t, "bot", "token", "2")
 	s.AwaitTested(t)
 
@@ -177,16 +193,10 @@ func TestRotatingSecret(t *testing.T) {
 func TestOnlyApprovedSecretsRotate(t *testing.T) {
 	sharedPool.join(t)
 	s := openRotatingShop(t)
-	s.addThirdApprover(t)
-	s.Apply(t, "dev", s.configuredManifest(t, "v1"))
-	first := s.AwaitTested(t)
-	s.awaitRisk(t, "spec.trustedAutomation")
-	s.voteConfigured(t, first)
-	s.AwaitActive(t, first)
-	s.AwaitStable(t)
+	first := s.promoteBeforeTheMarks(t)
 	t.Run("sec/292 a trusted program writes a Secret with fixed values", func(t *testing.T) {
 		s.trust(t, v1alpha2.RotateSecrets)
-		if rel := s.awaitRisk(t, "next revision"); rel.Status.Candidate != nil {
+		if rel := s.awaitRisk(t, "create a new candidate"); rel.Status.Candidate != nil {
 			t.Errorf("the policy alone makes a candidate: %s", framework.Describe(rel))
 		}
 		s.writeKey(t, "bot", "token", "2")
