@@ -170,14 +170,17 @@ func (w *ConfigWebhook) warnIfDataIsNotServing(ctx context.Context, req admissio
 	if err != nil {
 		return nil
 	}
-	dataHash, _ := configcopy.NewHasher(key).Of(sent) // an empty hash matches no revision
+	hasher := configcopy.NewHasher(key)
+	dataHash, _ := hasher.Of(sent) // an empty hash matches no revision
 	ref := v1alpha2.ConfigRef{Kind: v1alpha2.ConfigKind(req.Kind.Kind), Name: req.Name}
 	isThisObject := func(c v1alpha2.ConfigSnapshot) bool {
 		mayBeRotation := c.Rotates && (!byPerson || !dataChanged)
 		return c.Original() == ref && !mayBeRotation
 	}
 	hasData := func(revision *v1alpha2.RevisionStatus) bool {
-		return slices.ContainsFunc(revision.Config, func(c v1alpha2.ConfigSnapshot) bool { return isThisObject(c) && c.Hash == dataHash })
+		return slices.ContainsFunc(revision.Config, func(c v1alpha2.ConfigSnapshot) bool {
+			return isThisObject(c) && hasher.Matches(ref, c.Hash, dataHash)
+		})
 	}
 
 	ctx, cancel := forOptionalReads(ctx)

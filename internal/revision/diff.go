@@ -6,7 +6,6 @@ package revision
 import (
 	"cmp"
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -198,12 +197,6 @@ func findReplaced(id sectionID, removed []sectionID, earlier []Section) sectionI
 	}
 	return sectionID{}
 }
-
-// nameHash matches the suffix that kustomize adds to a generated name. Its alphabet has no vowels.
-var nameHash = regexp.MustCompile(`-[24-9bcdfghkmt]{10}$`)
-
-// WithoutNameHash returns the name of a ConfigMap or Secret as written in a kustomization.
-func WithoutNameHash(name string) string { return nameHash.ReplaceAllString(name, "") }
 
 // Lines returns the text of the sections that have changes. It can have control characters from the authors.
 func Lines(sections []Section) (lines []string) {

@@ -17,6 +17,8 @@
 // valid for one candidate only. It covers no policies and no attestations, so a new policy or a late attestation
 // does not automatically invalidate a vote.
 //
+// The text behind the digest has keyed hashes in place of the values that could reveal a Secret. See SealConcealed.
+//
 // A ControllerRevision stores each revision under a name that follows from the digest. Each reader verifies the
 // content against the digest, so it does not matter who wrote that object.
 package revision

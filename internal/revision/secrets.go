@@ -19,6 +19,25 @@ func IsChecksum(name, value string) bool {
 	return strings.Contains(strings.ToLower(name), "checksum") && checksumFormat.MatchString(value)
 }
 
+// nameHash matches the suffix that kustomize adds to a generated name, or its stand-in. The alphabet of kustomize has no vowels.
+const nameHash = `-(?:[24-9bcdfghkmt]{10}|keyed-[0-9a-f]{32})`
+
+var (
+	generatedName   = regexp.MustCompile(nameHash + `$`)
+	generatedSecret = regexp.MustCompile(`Secret[ /]([a-z0-9.-]+` + nameHash + `)\b`)
+)
+
+// WithoutNameHash returns the name of a ConfigMap or Secret as written in a kustomization.
+func WithoutNameHash(name string) string { return generatedName.ReplaceAllString(name, "") }
+
+// HideNameHashes removes the suffixes of the Secrets that a text names. Call it for each message that leaves the cluster.
+func HideNameHashes(text string) string {
+	for _, match := range generatedSecret.FindAllStringSubmatch(text, -1) {
+		text = strings.ReplaceAll(text, match[1], WithoutNameHash(match[1]))
+	}
+	return text
+}
+
 // ChangesOnlySecrets reports whether two revisions differ only in the values of Secrets, and in the checksums and name suffixes that
 // Helm and kustomize derive from them. It ignores image digests, which become known later. It is false if before is nil.
 func ChangesOnlySecrets(before, after *Revision) bool {

@@ -7,6 +7,7 @@ import (
 	"bytes"
 	"cmp"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -25,6 +26,17 @@ type Stored struct {
 	Content string
 	// Digest is "sha256:" and 64 lower-case hex digits.
 	Digest string
+	// Disclosures has the values for which Content has stand-ins. Revision has the values too, unless it comes from an AuditRecord.
+	Disclosures []Disclosure
+}
+
+// Data returns the data of the ControllerRevision, which is Content with the member disclosures.
+func (s *Stored) Data() []byte {
+	if len(s.Disclosures) == 0 {
+		return []byte(s.Content)
+	}
+	disclosures, _ := json.Marshal(s.Disclosures) // it has only strings
+	return fmt.Appendf(nil, `{"disclosures":%s,%s`, disclosures, strings.TrimPrefix(s.Content, "{"))
 }
 
 // People can write ControllerRevisions, and an empty container of two bytes takes a kilobyte of memory. So a revision
@@ -38,13 +50,18 @@ func checkSize(content []byte) error {
 	if len(content) > maxBytes || bytes.Count(content, []byte("{")) > maxObjects {
 		return fmt.Errorf("it has more than %d KiB or %d JSON objects; move large values into ConfigMaps", maxBytes>>10, maxObjects)
 	}
+	return checkDecodedSize(content)
+}
+
+func checkDecodedSize(content []byte) error {
 	if jsonsize.Of(content) > jsonsize.ObjectLimit {
 		return fmt.Errorf("%w; move long lists into ConfigMaps", jsonsize.ErrTooLarge)
 	}
 	return nil
 }
 
-// Seal computes the digest. It returns an error if the revision lacks its owner, is too large, or has no canonical JSON.
+// Seal computes the digest of the revision as it is. It returns an error if the revision lacks its owner, is too large, or has no
+// canonical JSON.
 func (r *Revision) Seal() (*Stored, error) {
 	if slices.Contains([]string{r.Cluster, r.Namespace, r.Name, r.UID}, "") {
 		return nil, fmt.Errorf("its Release is not known: %+v", r.Owner)
@@ -59,9 +76,36 @@ func (r *Revision) Seal() (*Stored, error) {
 	return &Stored{Revision: *r, Content: string(content), Digest: digest.OfContent(string(content))}, nil
 }
 
-// Decode reads the data of a ControllerRevision or the content in an AuditRecord. The data can have any notation, because
-// the API server and backup tools encode it again. Compare the Digest of the result with the one that you expect.
+// Decode reads the data of a ControllerRevision. The data can have any notation, because the API server and backup tools encode it
+// again. Compare the Digest of the result with the one that you expect.
 func Decode(data []byte) (*Stored, error) {
+	s, err := DecodeRecorded(data)
+	if err != nil || s.Kind != concealedKind {
+		return s, err
+	}
+	var members map[string]json.RawMessage
+	var disclosures []Disclosure
+	if err := errors.Join(json.Unmarshal(data, &members), json.Unmarshal(members["disclosures"], &disclosures)); err != nil {
+		return nil, fmt.Errorf("it has no valid disclosures: %w", err)
+	}
+	delete(members, "disclosures")
+	content, err := digest.Canonical(members)
+	if err != nil {
+		return nil, err
+	}
+	disclosed, err := disclose(content, disclosures)
+	if err != nil {
+		return nil, err
+	}
+	s = &Stored{Content: string(content), Digest: digest.OfContent(string(content)), Disclosures: disclosures}
+	if err := json.Unmarshal(disclosed, &s.Revision); err != nil {
+		return nil, err
+	}
+	return s, nil
+}
+
+// DecodeRecorded reads the content in an AuditRecord. The result keeps its stand-ins, so it can be shown, but not deployed.
+func DecodeRecorded(data []byte) (*Stored, error) {
 	if err := checkSize(data); err != nil {
 		return nil, err
 	}
@@ -74,7 +118,7 @@ func Decode(data []byte) (*Stored, error) {
 		return nil, err
 	}
 	switch s.Kind {
-	case kind:
+	case kind, concealedKind:
 		return s, nil
 	case archivedKind:
 		return s, s.convertArchived()

@@ -32,13 +32,13 @@ func (a *Actor) copyConfig(ctx context.Context, rel *v1alpha2.Release, c v1alpha
 	if err != nil {
 		return err
 	}
-	if hash != c.Hash {
+	if !a.Hasher.Matches(c.Original(), c.Hash, hash) {
 		return fmt.Errorf("copy %s %s/%s: %w", c.Kind, rel.Namespace, c.Name, ErrConfigChanged)
 	}
 	next := copyOf(rel, c, source)
 	if secret, is := next.(*corev1.Secret); is && c.Rotates {
 		secret.Immutable = nil
-		secret.Annotations[v1alpha2.RotationAnnotation], err = a.Hasher.Sign(secret, configcopy.Seal{Approved: hash, Synced: hash})
+		secret.Annotations[v1alpha2.RotationAnnotation], err = a.Hasher.Sign(secret, configcopy.Seal{Approved: c.Hash, Synced: c.Hash})
 		if err != nil {
 			return fmt.Errorf("sign Secret %s/%s: %w", rel.Namespace, c.Copy, err)
 		}
@@ -127,7 +127,7 @@ func (a *Actor) verifyConfig(ctx context.Context, namespace string, config []v1a
 			if err != nil {
 				return err
 			}
-			if hash != c.Hash {
+			if !a.Hasher.Matches(c.Original(), c.Hash, hash) {
 				return fmt.Errorf("%s %s/%s: %w", c.Kind, namespace, name, ErrConfigChanged)
 			}
 		}

@@ -28,7 +28,7 @@ func (a *Actor) storeRevision(ctx context.Context, rel *v1alpha2.Release, r effe
 			Namespace: rel.Namespace, Name: revision.ObjectName(rel.Name, r.Digest), OwnerReferences: owners,
 			Labels: inheritedLabels(rel, nil, map[string]string{v1alpha2.ReleaseLabel: rel.Name, v1alpha2.RevisionLabel: r.Label}),
 		},
-		Data: runtime.RawExtension{Raw: []byte(r.Content)}, Revision: r.Number,
+		Data: runtime.RawExtension{Raw: r.Data()}, Revision: r.Number,
 	}
 	if err := a.Client.Create(ctx, stored); client.IgnoreAlreadyExists(err) != nil {
 		return fmt.Errorf("create ControllerRevision %s/%s: %w", rel.Namespace, stored.Name, err)

@@ -23,7 +23,7 @@ func (a *Actor) rotateSecret(ctx context.Context, rel *v1alpha2.Release, r effec
 	if err != nil {
 		return err
 	}
-	if hash != r.From {
+	if !a.Hasher.Matches(r.Original(), r.From, hash) {
 		return fmt.Errorf("rotate Secret %s/%s: %w", rel.Namespace, r.Name, ErrConfigChanged)
 	}
 	values := map[string][]byte{}
@@ -32,7 +32,7 @@ func (a *Actor) rotateSecret(ctx context.Context, rel *v1alpha2.Release, r effec
 		copied.Data[key] = values[key]
 	}
 	if now, err := a.Hasher.Secret(copied); err == nil && now == hash {
-		seal.Synced = hash
+		seal.Synced = r.From
 	}
 	signed, err := a.Hasher.Sign(copied, seal)
 	if err != nil {

@@ -56,9 +56,8 @@ func (o *Observer) withDataHashes(changes []configcopy.Change, w *world.World, r
 			continue
 		}
 		dataHash := w.Secrets.Synced(known.Config[k])
-		receiptHash := o.Hasher.ForReceipt(dataHash)
 		for i := range changes {
-			if changes[i].Hash == receiptHash {
+			if o.Hasher.MatchesReceipt(ref, dataHash, changes[i].Hash) {
 				changes[i].Hash = dataHash
 			}
 		}
@@ -97,6 +96,8 @@ func (o *Observer) readOriginal(ctx context.Context, w *world.World, source conf
 		return world.Original{}, err
 	}
 
+	contents.hash = o.Hasher.ForRevision(ref, contents.hash, w.KnownSnapshots())
+	contents.secret.Hash = contents.hash
 	w.Changes[ref] = o.withDataHashes(configcopy.WithBackup(contents.changes, restorersOf(w)), w, ref)
 	w.UIDs[ref] = contents.uid
 	w.Settings[contents.hash] = contents.settings
@@ -183,6 +184,8 @@ func (o *Observer) addCopy(
 		case err != nil:
 			return err
 		}
+		contents.hash = o.hashOfCopy(w, ref, contents.hash)
+		contents.secret.Hash = contents.hash
 		found.Hash = cmp.Or(contents.secret.Seal.Approved, contents.hash)
 		w.Settings[contents.hash] = contents.settings
 		w.ConfigMapKeys[contents.hash] = contents.withoutValues
@@ -192,6 +195,16 @@ func (o *Observer) addCopy(
 	}
 	w.Copies = append(w.Copies, found)
 	return nil
+}
+
+// hashOfCopy returns the hash that the revisions have for a copy, if it still has their data.
+func (o *Observer) hashOfCopy(w *world.World, ref v1alpha2.ConfigRef, dataHash string) string {
+	for _, c := range slices.Concat(w.KnownSnapshots(), w.NewConfig()) {
+		if c.Kind == ref.Kind && c.Copy == ref.Name && o.Hasher.Matches(c.Original(), c.Hash, dataHash) {
+			return c.Hash
+		}
+	}
+	return dataHash
 }
 
 // getMetadata returns the metadata of an object, or nil if it does not exist. It asks the API

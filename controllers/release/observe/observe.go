@@ -95,6 +95,7 @@ func (o *Observer) Read(ctx context.Context, rel *v1alpha2.Release, results []ch
 	o.deletionErr = nil
 	w := world.World{Now: now.UTC(), Release: *rel}
 	w.Operator = world.Operator{Cluster: o.Cluster, CheckResults: results}
+	w.ConcealmentKey = o.Hasher.KeyOfRelease(rel.Namespace, rel.Name)
 	w.People = o.People
 	w.Release.Status = ownStatus(rel)
 

@@ -152,6 +152,7 @@ func (o *Observer) readRestoredCopies(ctx context.Context, w *world.World) error
 			return fmt.Errorf("read %s %s/%s: %w", ref.Kind, rel.Namespace, ref.Name, err)
 		}
 
+		c.Name = cmp.Or(c.Name, object.GetAnnotations()[v1alpha2.ConfigSourceAnnotation])
 		secret, isSecret := object.(*corev1.Secret)
 		switch {
 		case object.GetLabels()[v1alpha2.ReleaseLabel] != rel.Name:
@@ -160,9 +161,8 @@ func (o *Observer) readRestoredCopies(ctx context.Context, w *world.World) error
 			c.Hash = o.Hasher.SealOf(secret).Approved
 			c.Rotates = true
 		default:
-			c.Hash = hash
+			c.Hash = o.Hasher.ForRevision(c.Original(), hash, w.KnownSnapshots())
 		}
-		c.Name = cmp.Or(c.Name, object.GetAnnotations()[v1alpha2.ConfigSourceAnnotation])
 		if c.Hash != "" {
 			w.Restore.Config = append(w.Restore.Config, c)
 		}

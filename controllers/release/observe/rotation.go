@@ -29,7 +29,7 @@ func (o *Observer) readRotatingCopies(ctx context.Context, w *world.World) error
 		ref := v1alpha2.ConfigRef{Kind: c.Kind, Name: c.Copy}
 		metadata, err := o.getMetadata(ctx, w.Release.Namespace, ref)
 		if metadata != nil {
-			err = o.addSecret(ctx, w.Secrets.Copies, metadata)
+			err = o.addSecret(ctx, w.Secrets.Copies, metadata, func(hash string) string { return o.hashOfCopy(w, ref, hash) })
 		}
 		if err != nil && !isPermanentError(err) {
 			return err
@@ -54,7 +54,9 @@ func (o *Observer) readEarlierSecrets(ctx context.Context, w *world.World) error
 		metadata.SetGroupVersionKind(corev1.SchemeGroupVersion.WithKind(string(c.Kind)))
 		err := o.Client.Get(ctx, client.ObjectKey{Namespace: w.Release.Namespace, Name: c.Name}, metadata)
 		if err == nil {
-			err = o.addSecret(ctx, w.Secrets.Originals, metadata)
+			err = o.addSecret(ctx, w.Secrets.Originals, metadata, func(hash string) string {
+				return o.Hasher.ForRevision(c.Original(), hash, w.KnownSnapshots())
+			})
 		}
 		if err != nil && !apierrors.IsNotFound(err) && !isPermanentError(err) {
 			return fmt.Errorf("read Secret %s of an earlier revision: %w", c.Name, err)
@@ -63,9 +65,13 @@ func (o *Observer) readEarlierSecrets(ctx context.Context, w *world.World) error
 	return nil
 }
 
-func (o *Observer) addSecret(ctx context.Context, secrets map[string]configcopy.Secret, metadata *metav1.PartialObjectMetadata) error {
+// addSecret adds a Secret with the hash that revisions have for the hash of its data.
+func (o *Observer) addSecret(
+	ctx context.Context, secrets map[string]configcopy.Secret, metadata *metav1.PartialObjectMetadata, inRevisions func(string) string,
+) error {
 	contents, err := o.readData(ctx, metadata, v1alpha2.ConfigRef{Kind: v1alpha2.Secret, Name: metadata.Name}, nil)
 	if err == nil {
+		contents.secret.Hash = inRevisions(contents.hash)
 		secrets[metadata.Name] = contents.secret
 	}
 	return err

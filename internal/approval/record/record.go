@@ -116,7 +116,7 @@ type Switch struct {
 // Evidence shows who wrote, tested and approved a revision.
 type Evidence struct {
 	RevisionNumber int64 `json:"revisionNumber"`
-	// Content is the revision, as its ControllerRevision stores it. Its SHA-256 is the digest.
+	// Content is the revision, with keyed hashes in place of checksums and name suffixes. Its SHA-256 is the digest.
 	Content string `json:"content"`
 	// Cause is the reason for the revision in the words of its author, as the approvers saw it.
 	Cause string `json:"cause,omitempty"`

@@ -177,7 +177,7 @@ func (s *Sample) findRevision(dir fs.FS, r *record.Record, digest string) *revis
 			})
 		}
 	}
-	stored, err := revision.Decode(content)
+	stored, err := revision.DecodeRecorded(content)
 	if err != nil {
 		return nil
 	}

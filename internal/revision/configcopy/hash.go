@@ -29,7 +29,11 @@ const (
 	kindReceipt   = "countersign.dev/config/receipt/v1"
 	kindValue     = "countersign.dev/config/value/v1"
 	kindSeal      = "countersign.dev/config/seal/v1"
+	kindNamed     = "countersign.dev/config/named/v1"
+	kindRelease   = "countersign.dev/config/release/v1"
 )
+
+const secretHashPrefix = "hmac-sha256:"
 
 // Hasher hashes the data of ConfigMaps and Secrets.
 type Hasher struct{ key []byte }
@@ -62,8 +66,8 @@ func (ErrNoKey) Error() string {
 	return "The operator has no key to hash Secrets. Check its log, and Secret countersign-config-key in its namespace"
 }
 
-// Secret returns the keyed hash of the data of a Secret. In another namespace, the same data has another
-// hash, so that a tenant cannot use its own Secrets to guess those of other tenants.
+// Secret returns the keyed hash of the namespace and the data of a Secret. Publish only the hashes that ForRevision and ForReceipt
+// derive from it.
 func (h Hasher) Secret(s *corev1.Secret) (string, error) {
 	if len(h.key) < KeySize {
 		return "", ErrNoKey{}
@@ -76,7 +80,7 @@ func (h Hasher) Secret(s *corev1.Secret) (string, error) {
 		writeText(sum, key)
 		writeText(sum, string(s.Data[key]))
 	}
-	return "hmac-sha256:" + hex.EncodeToString(sum.Sum(nil)), nil
+	return secretHashPrefix + hex.EncodeToString(sum.Sum(nil)), nil
 }
 
 // Of returns the hash of the data of a ConfigMap or Secret.

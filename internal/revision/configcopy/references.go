@@ -106,3 +106,12 @@ func keysOf(items []corev1.KeyToPath) (keys []string) {
 }
 
 func isTrue(b *bool) bool { return b != nil && *b }
+
+// RenameSecrets replaces the name in each reference to a Secret.
+func RenameSecrets(pod *corev1.PodSpec, rename func(string) string) {
+	visitReferences(pod, "", func(ref reference) {
+		if ref.kind == v1alpha2.Secret {
+			*ref.name = rename(*ref.name)
+		}
+	})
+}

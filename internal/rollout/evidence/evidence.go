@@ -116,7 +116,7 @@ func authorsAndContributors(cand *v1alpha2.CandidateStatus) []string {
 // describeUnknownAuthor completes the sentence "It is unknown who changed", or is empty.
 func (t *tracker) describeUnknownAuthor(cand *v1alpha2.CandidateStatus) string {
 	if len(cand.UnknownAuthors) > 0 {
-		return cand.UnknownAuthors.String()
+		return revision.HideNameHashes(cand.UnknownAuthors.String())
 	}
 	for _, author := range cand.Authors {
 		if !t.in.People.IsPerson(author) && !approval.ManifestsAttested(cand.Provenance) {

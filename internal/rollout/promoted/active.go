@@ -53,7 +53,7 @@ func StoreActiveIfLost(in *world.World, out *effect.Output, r Revisions) {
 	}
 	content := in.ContentOf(&active.RevisionStatus).WithTemplates(r.Environment(in).Templates())
 	content.RemovedServices = slices.Sorted(slices.Values(active.RemovedServices))
-	if rebuilt, err := in.SealRevision(content, ""); err == nil && rebuilt.Digest == active.Digest {
+	if rebuilt, err := in.SealRevision(content, active.Digest); err == nil && rebuilt.Digest == active.Digest {
 		out.EnsureRevisionIsStored(rebuilt, active.RevisionHash)
 	}
 }

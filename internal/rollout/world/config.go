@@ -150,6 +150,20 @@ func (w *World) KnownRevisions(st *v1alpha2.ReleaseStatus) (known []KnownRevisio
 	return known
 }
 
+// KnownSnapshots returns the snapshots of the known revisions, of the rolled-back one, and of the one that a deleted Release has left.
+func (w *World) KnownSnapshots() (snapshots []v1alpha2.ConfigSnapshot) {
+	for _, known := range w.KnownRevisions(&w.Release.Status) {
+		snapshots = append(snapshots, known.Config...)
+	}
+	if rolledBack := w.Release.Status.RolledBack; rolledBack != nil {
+		snapshots = append(snapshots, rolledBack.Config...)
+	}
+	if memory := w.RevisionOfDeletedRelease.Memory; memory != nil && w.Release.Status.Active == nil {
+		snapshots = append(snapshots, memory.Active.Config...)
+	}
+	return snapshots
+}
+
 // NeededCopies returns the snapshots that the next approval covers, and those of the revisions in a status.
 func (w *World) NeededCopies(st *v1alpha2.ReleaseStatus) sets.Set[v1alpha2.ConfigRef] {
 	needed := sets.New[v1alpha2.ConfigRef]()

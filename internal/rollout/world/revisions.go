@@ -46,10 +46,13 @@ func (w *World) StoredRevision(digest string) *revision.Stored {
 // that it had before.
 func (w *World) SealRevision(r revision.Revision, before string) (*revision.Stored, error) {
 	r.SecretKeys = w.SecretKeysOf(r.Config)
-	if s := w.StoredRevision(before); s != nil && equality.Semantic.DeepEqual(&s.Revision, &r) {
-		return s, nil
+	if s := w.StoredRevision(before); s != nil {
+		r.Kind = s.Kind
+		if equality.Semantic.DeepEqual(&s.Revision, &r) {
+			return s, nil
+		}
 	}
-	return r.Seal()
+	return r.SealConcealed(w.ConcealmentKey, before)
 }
 
 // SecretKeysOf describes the Secrets among some snapshots key by key. A snapshot keeps the description with which it was first

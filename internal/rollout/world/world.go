@@ -191,6 +191,8 @@ type Operator struct {
 	Cluster string
 	// ClusterDomain is the DNS domain of the cluster. If it is empty, it is cluster.local.
 	ClusterDomain string
+	// ConcealmentKey is the key for revision.SealConcealed. It is nil while the operator has none.
+	ConcealmentKey []byte
 	// URL is the web page of the Release, or empty.
 	URL string
 	// OperatorVersion is the version of this operator.

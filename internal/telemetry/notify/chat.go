@@ -82,6 +82,8 @@ func (c *Chat) sendOnce(ctx context.Context, to channel, rel *v1alpha2.Release, 
 		return backoff.Permanent(err)
 	}
 
+	body = []byte(revision.HideNameHashes(string(body)))
+
 	header := http.Header{"Content-Type": {"application/json"}}
 	response, err := c.post(ctx, to.address(), header, body) //nolint:bodyclose // post has closed it
 	if err != nil {

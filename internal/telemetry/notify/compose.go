@@ -14,6 +14,7 @@ import (
 	cloudevents "github.com/cloudevents/sdk-go/v2/event"
 
 	"github.com/countersign/countersign/api/v1alpha2"
+	"github.com/countersign/countersign/internal/revision"
 	"github.com/countersign/countersign/internal/rollout/effect"
 )
 
@@ -88,6 +89,7 @@ func (s *Sender) composeMessage(rel *v1alpha2.Release, n effect.Event) (message,
 		return m, fmt.Errorf("compose the notification: %w", err)
 	}
 	body, err := json.Marshal(e)
+	body = []byte(revision.HideNameHashes(string(body)))
 	m.send = func(ctx context.Context) error { return s.sendOnce(ctx, m.id, body) }
 	return m, err
 }

@@ -43,6 +43,7 @@ func (l Live) Difference(attested json.RawMessage) string {
 	want.Spec.Checks = want.Spec.Checks.Resolve(l.templates)
 	addSpecDefaults(&want.Spec)
 	normalizeJobs(&want.Spec)
+	hideHashesOf(&want)
 	if d := describeFirstDifference(l.form.Spec, want.Spec); d != "" {
 		return "in the Release, " + d
 	}

@@ -31,6 +31,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha2"
 	"github.com/countersign/countersign/internal/revision"
+	"github.com/countersign/countersign/internal/revision/configcopy"
 	"github.com/countersign/countersign/internal/revision/digest"
 	"github.com/countersign/countersign/internal/revision/kubedefaults"
 	"github.com/countersign/countersign/internal/revision/resolved"
@@ -132,7 +133,7 @@ func normalSpec(from resolved.Spec) v1alpha2.ReleaseSpec {
 		spec.Checks.PostPromotion = append(spec.Checks.PostPromotion, hookChecks...)
 	}
 	resolved.Spec{}.UseProbes(spec.Checks) // the Pod template in the form already has the probes
-	hideChecksums(&spec.Template)
+	hideHashes(&spec.Template)
 	addSpecDefaults(spec)
 	normalizeJobs(spec)
 	return digest.ApprovedSpec(*spec)
@@ -141,7 +142,7 @@ func normalSpec(from resolved.Spec) v1alpha2.ReleaseSpec {
 // normalSource returns the normal form of a Deployment or CronJob in spec.workloads.
 func normalSource(workload v1alpha2.Workload) object {
 	content := workload.DeepCopy()
-	hideChecksums(content.Pod())
+	hideHashes(content.Pod())
 	spec := objectSpec{Template: content.Template, Strategy: content.UpdateStrategy, MinReadySeconds: content.MinReadySeconds}
 	if content.Kind == v1alpha2.CronJobKind {
 		spec = objectSpec{CronJobSpec: &content.CronJob}
@@ -153,7 +154,7 @@ func normalSource(workload v1alpha2.Workload) object {
 // normalHook returns the normal form of the hook Job in a jobRef.
 func normalHook(job v1alpha2.JobSpec) object {
 	template, _ := job.PodTemplate() // it comes from a Job
-	hideChecksums(&template)
+	hideHashes(&template)
 	spec := objectSpec{Template: template, ActiveDeadlineSeconds: job.TimeoutSeconds, BackoffLimit: job.BackoffLimit}
 	kubedefaults.Remove(&spec)
 	return object{Spec: spec}
@@ -174,19 +175,41 @@ func jobsOf(spec *v1alpha2.ReleaseSpec) (jobs []*v1alpha2.JobCheck) {
 func normalizeJobs(spec *v1alpha2.ReleaseSpec) {
 	for _, job := range jobsOf(spec) {
 		if template, err := job.PodTemplate(); err == nil {
-			hideChecksums(&template)
+			hideHashes(&template)
 			job.Template.Raw, _ = json.Marshal(template) // it was JSON before
 		}
 	}
 }
 
-// hideChecksums removes the values of annotations such as checksum/secret, with which charts restart Pods. An attacker
-// could guess a Secret and compare its checksum.
-func hideChecksums(template *corev1.PodTemplateSpec) {
+// hideHashes removes the values of annotations such as checksum/secret, with which charts restart Pods, and kustomize's suffixes
+// of Secrets. An attacker could guess a Secret and compare these hashes.
+func hideHashes(template *corev1.PodTemplateSpec) {
 	for name, value := range template.Annotations {
 		if revision.IsChecksum(name, value) {
 			template.Annotations[name] = "(checksum)"
 		}
+	}
+	hideSuffix := func(secret string) string {
+		if name := revision.WithoutNameHash(secret); name != secret {
+			return name + "-(hash)"
+		}
+		return secret
+	}
+	configcopy.RenameSecrets(&template.Spec, hideSuffix)
+	for i, secret := range template.Spec.ImagePullSecrets {
+		template.Spec.ImagePullSecrets[i].Name = hideSuffix(secret.Name)
+	}
+}
+
+// hideHashesOf gives an attested form the same notation, because plugins before version 0.6.0 have attested the suffixes.
+func hideHashesOf(f *form) {
+	hideHashes(&f.Spec.Template)
+	for key, o := range f.Objects {
+		hideHashes(&o.Spec.Template)
+		if o.Spec.CronJobSpec != nil {
+			hideHashes(&o.Spec.JobTemplate.Spec.Template)
+		}
+		f.Objects[key] = o
 	}
 }
 

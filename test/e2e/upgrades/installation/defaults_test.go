@@ -34,17 +34,18 @@ func TestUpgradeToSafeDefaults(t *testing.T) {
 	oneReplica := []string{"--set", "operator.replicas=1,webhook.replicas=1"}
 	cluster.Install(t, framework.InstallOptions{Helm: &framework.HelmOptions{Source: previous, ImageTag: "previous", Args: oneReplica}})
 
-	plain := startApp(t, cluster, "shop", false)
+	plain := startApp(t, cluster, "shop", false, withChecksum)
 	migrating := startApp(t, cluster, "forge", false, withMigration)
 	clustered := startApp(t, cluster, "cache", true)
 	hooked := installChartWithHook(t, cluster)
+	secretive, firstDigest := startAppWithSecret(t, cluster)
 	plainDigest := proposeWithOneApproval(t, plain)
 	migratingDigest := proposeWithOneApproval(t, migrating)
 	if len(podsOfVersion(t, migrating, "v2")) == 0 {
 		t.Fatal("the earlier version has not started the candidate with an init container")
 	}
 
-	apps := []*framework.App{plain, migrating, clustered, hooked}
+	apps := []*framework.App{plain, migrating, clustered, hooked, secretive}
 	before := describeState(t, apps)
 	cluster.Install(t, framework.InstallOptions{Helm: &framework.HelmOptions{Args: oneReplica}})
 	framework.Consistently(t, 30*time.Second, "the upgrade changes nothing", func() error {
@@ -72,6 +73,18 @@ func TestUpgradeToSafeDefaults(t *testing.T) {
 			app.AwaitServing(t, app.Name, "v2")
 			app.AwaitStable(t)
 		}
+	})
+
+	t.Run("the hashes of Secrets and the checksums stay comparable", func(t *testing.T) {
+		secretive.Apply(t, framework.Developer, secretive.Manifest("v1"))
+		secretive.AwaitActive(t, firstDigest)
+		digest := secretive.Deploy(t, "v3")
+		status := secretive.Release(t).Status
+		if !slices.Equal(status.Candidate.Config, status.Active.Config) {
+			t.Errorf("the unchanged Secret has the snapshot %+v, and had %+v", status.Candidate.Config, status.Active.Config)
+		}
+		secretive.PromoteCandidate(t, digest)
+		secretive.AwaitServing(t, secretive.Name, "v3")
 	})
 
 	t.Run("the next candidate with an init container waits for the approval", func(t *testing.T) {
@@ -102,6 +115,26 @@ func TestUpgradeToSafeDefaults(t *testing.T) {
 func withMigration(spec *v1alpha2.ReleaseSpec) {
 	pod := &spec.Template.Spec
 	pod.InitContainers = []corev1.Container{{Name: "migrate", Image: pod.Containers[0].Image, Args: []string{"migrate"}}}
+}
+
+func withChecksum(spec *v1alpha2.ReleaseSpec) {
+	metav1.SetMetaDataAnnotation(&spec.Template.ObjectMeta, "checksum/secret", strings.Repeat("5f", 32))
+}
+
+// startAppWithSecret promotes v1 and v2, which use a generated Secret. It returns the digest of v1.
+func startAppWithSecret(t *testing.T, cluster *framework.Cluster) (app *framework.App, first string) {
+	const secret = "db-7gt2b9kd4m"
+	app = startApp(t, cluster, "vault", false, withChecksum)
+	app.Kubectl(t, framework.Developer, "create", "secret", "generic", secret, "-n", app.Namespace, "--from-literal=password=winter")
+	app.Defaults = append(app.Defaults, func(spec *v1alpha2.ReleaseSpec) {
+		from := corev1.SecretEnvSource{LocalObjectReference: corev1.LocalObjectReference{Name: secret}}
+		spec.Template.Spec.Containers[0].EnvFrom = []corev1.EnvFromSource{{SecretRef: &from}}
+	})
+	app.Promote(t, "v1")
+	first = app.AwaitStable(t).Status.Active.Digest
+	app.Promote(t, "v2")
+	app.AwaitStable(t)
+	return app, first
 }
 
 // newApp prepares a namespace for a Release. Its policy has canVeto: false, which 0.5.0 left out of the policy's hash.
