@@ -3,7 +3,10 @@
 
 package v1alpha2
 
-import "cmp"
+import (
+	"cmp"
+	"slices"
+)
 
 // ConfigKind is the kind of an object from which a Pod template takes configuration.
 // +kubebuilder:validation:Enum=ConfigMap;Secret
@@ -37,6 +40,20 @@ type ConfigSpec struct {
 	// +listMapKey=name
 	// +kubebuilder:validation:MaxItems=16
 	Live []ConfigRef `json:"live,omitempty"`
+	// approveEachValue names Secrets that a controller such as cert-manager renews, and whose new values should reach the Pods only
+	// after an approval. They never rotate. A candidate is blocked while such a Secret neither rotates, nor is listed here or in
+	// live. Defaults to none.
+	// +optional
+	// +listType=set
+	// +kubebuilder:validation:MaxItems=64
+	// +kubebuilder:validation:items:MinLength=1
+	// +kubebuilder:validation:items:MaxLength=253
+	ApproveEachValue []string `json:"approveEachValue,omitempty"`
+}
+
+// ApprovesEachValueOf reports whether approveEachValue names a Secret. It is false for a nil ConfigSpec.
+func (c *ConfigSpec) ApprovesEachValueOf(secret string) bool {
+	return c != nil && slices.Contains(c.ApproveEachValue, secret)
 }
 
 // ConfigRef refers to a ConfigMap or Secret in the Release's namespace.

@@ -233,7 +233,7 @@ type PrePromotionJobStatus struct {
 	Job JobStatus `json:"job"`
 	// irreversible is the approved value of spec.irreversible.
 	Irreversible bool `json:"irreversible,omitempty" status:"internal"`
-	// message says why the Job failed, with its last log lines, or what it waits for.
+	// message says why the Job failed and how to read its logs, or what it waits for.
 	// +optional
 	Message string `json:"message,omitempty"`
 	// startTime is when the operator recorded the start, or when the Job became Pending.

@@ -779,8 +779,8 @@ type CandidateStatus struct {
 	// startHazard says how its Pods may change data when they start, such as "init container migrate". They then start after the
 	// approval. Unset if they may start earlier.
 	StartHazard string `json:"startHazard,omitempty" status:"internal"`
-	// needsStrategy is true while blue/green is unsafe for a workload that has no explicit strategy.
-	NeedsStrategy bool `json:"needsStrategy,omitempty" status:"internal"`
+	// awaitedDecision is StrategyRequired or RenewalUndecided while only the team can say what is safe. Unset otherwise.
+	AwaitedDecision string `json:"awaitedDecision,omitempty" status:"internal"`
 	// hasRun is true once the operator has started a Pod or a Job with the code of this revision.
 	HasRun bool `json:"hasRun,omitempty" status:"internal"`
 	// keepsFullSize is true if the candidate was scaled up after its approval. It then does not return to the

@@ -145,7 +145,7 @@ func withoutProgress(c v1alpha2.CandidateStatus) v1alpha2.CandidateStatus {
 	c.Size = ""
 	c.KeepsFullSize = false
 	c.StartHazard = ""
-	c.NeedsStrategy = false
+	c.AwaitedDecision = ""
 	c.HasRun = false
 	c.ProgressTime = nil
 	c.ReadyTime = nil

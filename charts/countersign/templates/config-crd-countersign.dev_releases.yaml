@@ -1316,6 +1316,18 @@ spec:
                   config defines how approvals cover the ConfigMaps and Secrets that a Pod template refers to.
                   By default, the operator snapshots them all, and approvals cover their data.
                 properties:
+                  approveEachValue:
+                    description: |-
+                      approveEachValue names Secrets that a controller such as cert-manager renews, and whose new values should reach the Pods only
+                      after an approval. They never rotate. A candidate is blocked while such a Secret neither rotates, nor is listed here or in
+                      live. Defaults to none.
+                    items:
+                      maxLength: 253
+                      minLength: 1
+                      type: string
+                    maxItems: 64
+                    type: array
+                    x-kubernetes-list-type: set
                   live:
                     description: |-
                       live lists objects that the Pods use directly instead of a snapshot, for example feature
@@ -2393,8 +2405,8 @@ spec:
                           type: string
                       type: object
                     message:
-                      description: message says why the Job failed, with its last
-                        log lines, or what it waits for.
+                      description: message says why the Job failed and how to read
+                        its logs, or what it waits for.
                       type: string
                     name:
                       description: name is the name in spec.prePromotionJobs.

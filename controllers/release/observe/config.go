@@ -275,6 +275,8 @@ func (o *Observer) describeData(object client.Object, keys []configcopy.Key) (co
 			Values:  o.Hasher.Values(object, contents.changes),
 			Managed: configcopy.Managed(object),
 			Seal:    o.Hasher.SealOf(object),
+
+			UsualController: configcopy.UsualController(object),
 		}
 		for i := range contents.changes {
 			contents.changes[i].Keys = nil // Values has all that matters of them, in less memory

@@ -18,6 +18,7 @@ package authors
 import (
 	"maps"
 	"slices"
+	"strings"
 
 	"k8s.io/apimachinery/pkg/util/sets"
 
@@ -80,7 +81,7 @@ func Next(previous Record, writes Writes, replaced []v1alpha2.ConfigSnapshot) Re
 	git := writes.attested()
 	resets := slices.Concat(writes.Objects.resets(replaced), writes.Objects.routeResets(previous.Routes))
 
-	next, ofChanges := previous.withChanges(writes.Objects, git, writes.People)
+	next, ofChanges := previous.withoutRotators(writes).withChanges(writes.Objects, git, writes.People)
 	next, ofResets := next.withResets(resets, git)
 	next, ofUnlisted := next.withUnlisted(writes.Unlisted, writes.People)
 	next.Routes = writes.Objects.routesToRemember()
@@ -101,6 +102,21 @@ func Next(previous Record, writes Writes, replaced []v1alpha2.ConfigSnapshot) Re
 	}
 	next.Unknown = bounded(unknown)
 	return next
+}
+
+// withoutRotators removes automation that became an author by writing a Secret before the policies trusted it to rotate that Secret.
+// Next adds it again if it has changed anything else.
+func (r Record) withoutRotators(writes Writes) Record {
+	receipts := writes.Objects.Receipts
+	hasOnlyRotated := func(name string) bool {
+		secret, wroteSecret := strings.CutPrefix(r.ChangedBy[name], string(v1alpha2.Secret)+" ")
+		return wroteSecret && slices.Contains(receipts.Secrets.Rotators, name) && !slices.Contains(writes.Spec.Writers.Names, name) &&
+			receipts.rotatesWithoutAuthor(v1alpha2.ConfigRef{Kind: v1alpha2.Secret, Name: secret})
+	}
+	if slices.ContainsFunc(r.Names, hasOnlyRotated) {
+		r.Names = slices.DeleteFunc(slices.Clone(r.Names), hasOnlyRotated)
+	}
+	return r
 }
 
 // Inherit adds the authors of a replaced candidate, because its successor contains its changes. Next decides which unknown authors stay.

@@ -28,6 +28,8 @@ type Secret struct {
 	Values Values
 	// Managed is true if an original has the marks of cert-manager or External Secrets.
 	Managed bool
+	// UsualController is the username that the controller of a Managed Secret has after its default installation.
+	UsualController string
 	// Seal is that of a rotating snapshot.
 	Seal Seal
 }
@@ -35,10 +37,17 @@ type Secret struct {
 // Managed reports whether a Secret has a label or annotation of cert-manager or External Secrets. Until the webhook has
 // seen a rotation, nothing else shows that a controller rotates the Secret. Any user can write these markers, so the operator
 // only proposes a rotating snapshot, and the proposal needs approval.
-func Managed(s *corev1.Secret) bool {
-	return s.Annotations["cert-manager.io/certificate-name"] != "" ||
-		s.Annotations["reconcile.external-secrets.io/data-hash"] != "" ||
-		s.Labels["reconcile.external-secrets.io/managed"] != ""
+func Managed(s *corev1.Secret) bool { return UsualController(s) != "" }
+
+// UsualController returns the service account from the Helm chart of the controller that has marked a Secret, or an empty string.
+func UsualController(s *corev1.Secret) string {
+	switch {
+	case s.Annotations["cert-manager.io/certificate-name"] != "":
+		return "system:serviceaccount:cert-manager:cert-manager"
+	case s.Annotations["reconcile.external-secrets.io/data-hash"] != "" || s.Labels["reconcile.external-secrets.io/managed"] != "":
+		return "system:serviceaccount:external-secrets:external-secrets"
+	}
+	return ""
 }
 
 // findValidCopy returns the copy of a Secret. valid is true if the copy exists and has the approved data. A rotating

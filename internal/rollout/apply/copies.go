@@ -74,5 +74,11 @@ func withRotations(w *world.World, owner configcopy.Owner, rev revision.Revision
 			return rev.Config
 		}
 	}
-	return secrets.ProposeRotation(owner, secrets.KeepRotatingCopies(wanted, w.RotatingCopies()))
+	copies := secrets.ProposeRotation(owner, secrets.KeepRotatingCopies(wanted, w.RotatingCopies()))
+	for i, c := range wanted {
+		if c.Kind == v1alpha2.Secret && rev.Spec.Config.ApprovesEachValueOf(c.Name) {
+			copies[i] = c
+		}
+	}
+	return copies
 }

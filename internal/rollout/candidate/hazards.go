@@ -16,11 +16,12 @@ import (
 
 // A candidate with a hazard (see package hazard) has no Pods until the gate opens:
 //
-//	status.candidate  for example             the gate opens by
-//	startHazard       an init container       approvals, break-glass or a reinstatement
-//	needsStrategy     a ReadWriteOnce volume  only break-glass or a reinstatement. It gets a digest, because break-glass names one
+//	status.candidate  for example                 the gate opens by
+//	startHazard       an init container           approvals, break-glass or a reinstatement
+//	awaitedDecision   a ReadWriteOnce volume, or  only break-glass or a reinstatement. It gets a digest, because break-glass names one
+//	                  a certificate that expires
 //
-// A hazard that appears too late stops nothing. Pods that already run have done what they do at their start, and a strategy would make
+// A hazard that appears too late stops nothing. Pods that already run have done what they do at their start, and a decision would make
 // a new candidate, which would cost the votes.
 
 // noteHazards updates both fields. While the spec is unusable, they keep describing the candidate.
@@ -36,13 +37,26 @@ func (c *Candidate) noteHazards() {
 	if !isRunning {
 		cand.StartHazard = c.findStartHazard()
 	}
-	if cand.NeedsStrategy || (!isRunning && !hasVotes) {
-		workload, _ := c.findUnsafeDefault()
-		cand.NeedsStrategy = workload != nil && !c.wasPromoted() && !cand.ChangesOnlySecrets
+	if c.AwaitsDecision() || (!isRunning && !hasVotes) {
+		cand.AwaitedDecision = c.findAwaitedDecision()
 	}
-	if cand.NeedsStrategy && len(c.in.AccessModes) > 0 {
+	if cand.AwaitedDecision == v1alpha2.ReasonStrategyRequired && len(c.in.AccessModes) > 0 {
 		c.out.WakeBy(c.in.Now.Add(world.PollInterval)) // No watch reports a claim that is created or replaced.
 	}
+}
+
+// findAwaitedDecision returns the reason of the first decision that the team has yet to make, or an empty string.
+func (c *Candidate) findAwaitedDecision() string {
+	unsafe, _ := c.findUnsafeDefault()
+	switch {
+	case c.wasPromoted() || c.Status.ChangesOnlySecrets || isRenewal(c.in, c.promoted.Active):
+		return ""
+	case unsafe != nil:
+		return v1alpha2.ReasonStrategyRequired
+	case WaitForRenewals(c.in) != nil:
+		return v1alpha2.ReasonRenewalUndecided
+	}
+	return ""
 }
 
 // findStartHazard returns, for example, "init container migrate of workload shop". The copy of the adopted Pods starts with the first
@@ -76,14 +90,17 @@ func (c *Candidate) wasPromoted() bool {
 	return wasRolledBack || slices.ContainsFunc(c.in.Release.Status.PromotedRevisions(), isCandidate)
 }
 
-// NeedsStrategy reports whether approvals cannot start or promote the candidate, because blue/green is unsafe for a workload.
-func (c *Candidate) NeedsStrategy() bool { return c.Status != nil && c.Status.NeedsStrategy }
+// AwaitsDecision reports whether approvals cannot start or promote the candidate, because only its team can say what is safe.
+func (c *Candidate) AwaitsDecision() bool { return c.Status != nil && c.Status.AwaitedDecision != "" }
 
-// WaitForStrategy describes NeedsStrategy, or is nil. It is a fault only once the claims are read, and the apply that may create them has
-// ended.
-func (c *Candidate) WaitForStrategy() (wait *effect.Wait, isFault bool) {
-	if !c.NeedsStrategy() || c.Status.Digest == "" {
+// WaitForDecision describes AwaitsDecision, or is nil. A missing strategy is a fault only once the claims are read.
+func (c *Candidate) WaitForDecision() (wait *effect.Wait, isFault bool) {
+	if !c.AwaitsDecision() || c.Status.Digest == "" {
 		return nil, false
+	}
+	if c.Status.AwaitedDecision == v1alpha2.ReasonRenewalUndecided {
+		wait := WaitForRenewals(c.in)
+		return wait, wait != nil
 	}
 	workload, why := c.findUnsafeDefault()
 	if workload == nil {

@@ -98,8 +98,8 @@ func (g *Gate) waitForPreparation() *effect.Wait {
 	switch {
 	case !g.candidateIsPrepared():
 		return cmp.Or(g.candidate.WaitBeforeDeploying(), g.candidate.WaitForFirstPinJobs(), g.waitForDeployment())
-	case g.AwaitsStrategy():
-		wait, _ := g.candidate.WaitForStrategy()
+	case g.AwaitsDecision():
+		wait, _ := g.candidate.WaitForDecision()
 		return wait
 	case g.AwaitsImageDigests():
 		return g.candidate.WaitForUnresolvedTag()

@@ -125,7 +125,7 @@ func CountVotes(in *world.World, services traffic.Services, revisions promoted.R
 		g.approvals = fmt.Sprintf("%d/%d", g.Verdict.Filled, g.Verdict.Total)
 	}
 	g.wakeForVotes(cand.Status)
-	if wait, isFault := cand.WaitForStrategy(); isFault && g.AwaitsStrategy() && cand.MayContinue() {
+	if wait, isFault := cand.WaitForDecision(); isFault && g.AwaitsDecision() && cand.MayContinue() {
 		g.out.Report(effect.Blocker, wait)
 	}
 	return g
@@ -273,7 +273,7 @@ func (g *Gate) PromotionReason() v1alpha2.SwitchReason {
 
 // approvalsCanOpen is false while the candidate lacks something that only break-glass does without.
 func (g *Gate) approvalsCanOpen() bool {
-	return !g.awaitsBreakGlassReview() && !g.candidate.HasUnresolvedTag() && !g.candidate.NeedsStrategy()
+	return !g.awaitsBreakGlassReview() && !g.candidate.HasUnresolvedTag() && !g.candidate.AwaitsDecision()
 }
 
 // awaitsBreakGlassReview reports whether approvals wait for the review of a use of break-glass. A use for the candidate itself

@@ -57,8 +57,8 @@ func (g *Gate) waitsForPolicies() (waits []*effect.Wait) {
 		waits = append(waits, g.WaitForReview())
 	}
 	if len(waits) == 0 { // The policies require nothing else.
-		strategy, _ := g.candidate.WaitForStrategy()
-		waits = append(waits, cmp.Or(strategy, effect.WaitFor("the candidate's digest")))
+		decision, _ := g.candidate.WaitForDecision()
+		waits = append(waits, cmp.Or(decision, effect.WaitFor("the candidate's digest")))
 	}
 	return waits
 }

@@ -59,8 +59,8 @@ func (g *Gate) AwaitsImageDigests() bool {
 	return g.candidate.HasUnresolvedTag() && !g.bypassesVotes()
 }
 
-// AwaitsStrategy reports whether a missing strategy blocks the candidate. Break-glass does without one.
-func (g *Gate) AwaitsStrategy() bool { return g.candidate.NeedsStrategy() && !g.bypassesVotes() }
+// AwaitsDecision reports whether a missing decision of the team blocks the candidate. Break-glass does without it.
+func (g *Gate) AwaitsDecision() bool { return g.candidate.AwaitsDecision() && !g.bypassesVotes() }
 
 // bypassesVotes reports whether break-glass or a reinstatement allows the promotion.
 func (g *Gate) bypassesVotes() bool {

@@ -113,7 +113,7 @@ func Plan(
 	u.endDeferrals()
 	u.rotateSecrets()
 	u.warnOfOutdatedSecrets()
-	u.warnOfUnapprovedRotations()
+	u.warnOfUndecidedRenewals()
 	u.restartIdleColorIfRequested()
 
 	// Delete what no revision needs.

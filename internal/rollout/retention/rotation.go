@@ -9,7 +9,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/countersign/countersign/api/v1alpha2"
 	"github.com/countersign/countersign/internal/rollout/candidate"
 	"github.com/countersign/countersign/internal/rollout/effect"
 	"github.com/countersign/countersign/internal/rollout/text"
@@ -82,21 +81,9 @@ func (u *Planner) warnOfOutdatedSecrets() {
 	}
 }
 
-// warnOfUnapprovedRotations warns of Secrets that will be outdated after their next rotation.
-func (u *Planner) warnOfUnapprovedRotations() {
-	secrets := u.in.Secrets
-	hasTrustedAutomation := len(secrets.Rotators) > 0
-	for _, wanted := range u.in.Config.Wanted {
-		isRotatedSecret := wanted.Kind == v1alpha2.Secret && (wanted.Rotates || secrets.Originals[wanted.Name].Managed)
-		switch {
-		case !isRotatedSecret:
-			continue
-		case !hasTrustedAutomation:
-			u.out.Warn("A controller rotates Secret %s, and each rotation needs an approval before the Pods get it", wanted.Name).
-				Advise("Ask the platform team to add its identity to spec.trustedAutomation of each ApprovalPolicy with rules")
-		case !wanted.Rotates:
-			u.out.Warn("A controller rotates Secret %s, but this revision has fixed values, so a rotation needs an approval", wanted.Name).
-				Advise("Promote the next revision before the values expire. To get one now, add an annotation to the Pod template")
-		}
+// warnOfUndecidedRenewals is for a revision that no block has stopped, such as one from before the Secret had a controller.
+func (u *Planner) warnOfUndecidedRenewals() {
+	if wait := candidate.WaitForRenewals(u.in); wait != nil && !u.candidate.AwaitsDecision() {
+		u.out.Warn("%s. The next release needs a decision", wait.Problem).Advise("%s", wait.Advice)
 	}
 }

@@ -43,8 +43,8 @@ func (r *report) approvedCondition() condition {
 		return conditionFalse(v1alpha2.ReasonRolledBack,
 			"The candidate was rolled back, so approvals cannot promote it again. status.history has its approvers")
 	case r.Gate.Output().FirstWait(effect.Blocker) != nil && !r.keepsReasonOfVerdict():
-		return conditionFalse(v1alpha2.ReasonStrategyRequired,
-			text.Sentences("Approvals cannot promote the candidate, because a workload needs a strategy", r.breakGlassMessage()))
+		return conditionFalse(cand.AwaitedDecision,
+			text.Sentences("Approvals cannot promote the candidate until the team has decided what the condition Stalled asks for", r.breakGlassMessage()))
 	case r.Gate.PromotionReason() == v1alpha2.SwitchBreakGlass:
 		request := r.Gate.BreakGlass
 		return conditionTrue(v1alpha2.ReasonBreakGlass,

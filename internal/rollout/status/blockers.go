@@ -68,7 +68,7 @@ func blockerOf(wait *effect.Wait) v1alpha2.Blocker {
 		Reason:     wait.Reason,
 		WaitingFor: text.Clip(wait.Problem, 512),
 		Actor:      wait.Actor,
-		Advice:     text.Clip(wait.Advice, 512),
+		Advice:     text.Clip(wait.Advice, 1024),
 		Commands:   wait.Commands,
 	}
 	if !wait.NotBefore.IsZero() {

@@ -216,7 +216,7 @@ func (r *report) phaseOfCandidate(cand *v1alpha2.CandidateStatus) v1alpha2.Phase
 		return v1alpha2.PhasePaused
 	case r.Candidate.GateIsOpenForJob || r.Candidate.JobRuns():
 		return v1alpha2.PhaseRunningJobs
-	case r.Gate.AwaitsImageDigests() || r.Gate.AwaitsStrategy():
+	case r.Gate.AwaitsImageDigests() || r.Gate.AwaitsDecision():
 		return v1alpha2.PhasePreparing // approvals would be for a digest that is about to change
 	case r.Candidate.IsRunningJobs():
 		return v1alpha2.PhaseAwaitingApproval // the gate has closed between two Jobs

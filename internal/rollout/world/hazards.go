@@ -20,7 +20,7 @@ func (w *World) StartsAfterApproval(cand *v1alpha2.CandidateStatus) bool {
 	if !w.HasColors() {
 		return false
 	}
-	hasHazard := cand != nil && (cand.StartHazard != "" || cand.NeedsStrategy)
+	hasHazard := cand != nil && (cand.StartHazard != "" || cand.AwaitedDecision != "")
 	return hasHazard || w.HasNoPreviews() || approval.RequiresApprovalBeforeStart(w.Policies) != ""
 }
 
