@@ -36,7 +36,7 @@ func TestAbandonedCandidatesHaveAQuotaForEachNamespace(t *testing.T) {
 		server.records = nil
 		for n := range times {
 			candidate := &record.Candidate{Votes: []record.Vote{{Receipt: strings.Repeat("x", quotaBytes/4)}}, Keys: []receipt.Key{{ID: "k"}}}
-			r := &record.Record{Type: kind, Release: record.Release{Namespace: namespace, UID: fmt.Sprint(n)}, Details: &record.Details{Candidate: candidate}}
+			r := &record.Record{Type: kind, Release: record.Release{Namespace: namespace, Name: "shop", UID: fmt.Sprint(n)}, Details: &record.Details{Candidate: candidate}}
 			if err := chain.Append(t.Context(), r); err != nil {
 				t.Fatal(err)
 			}
@@ -54,7 +54,7 @@ func TestAbandonedCandidatesHaveAQuotaForEachNamespace(t *testing.T) {
 	if got := store(record.TypeAbandonment, "noisy", 10); got != "Control Abandonment Abandonment Abandonment Overflow" {
 		t.Errorf("a flood from ten Releases has the records %q", got)
 	}
-	if got := store(record.TypeVeto, "noisy", 1); got != "Veto" {
+	if got := store(record.TypeVeto, "noisy", 2); got != "Overflow" {
 		t.Errorf("another type has the records %q", got)
 	}
 	if got := store(record.TypeAbandonment, "quiet", 1); got != "Abandonment" {
