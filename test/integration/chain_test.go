@@ -327,11 +327,11 @@ func TestChainSaysWhatItDrops(t *testing.T) {
 	policyPool.join(t)
 	s := newChainStage(t)
 	chain := s.leader()
-	chain.Limit = smallBound
+	chain.Limit, chain.DropsUnsaved = smallBound, true
 	appendRecords(t, chain, reviewWithKey("a"))
 	appendSome(t, chain, 30)
-	if why := chain.WhyFull(); why != "" {
-		t.Errorf("promotions wait without a bucket: %s", why)
+	if why := chain.Capacity().WhyFull; why != "" {
+		t.Errorf("promotions wait in a test cluster: %s", why)
 	}
 	keeper := &audit.Keeper{Chain: chain}
 	storeRecords(t, keeper)
@@ -415,13 +415,13 @@ func TestChainGoesToABucket(t *testing.T) {
 
 	keeper := leader(missing)
 	appendSome(t, keeper.Chain, 30)
-	if err := keeper.UploadAndPrune(t.Context()); err == nil || len(s.stored(t)) != 30 || keeper.Chain.WhyFull() == "" {
-		t.Fatalf("while the bucket refuses (%v), %d records remain, and promotions wait for %q", err, len(s.stored(t)), keeper.Chain.WhyFull())
+	if err := keeper.UploadAndPrune(t.Context()); err == nil || len(s.stored(t)) != 30 || keeper.Chain.Capacity().WhyFull == "" {
+		t.Fatalf("while the bucket refuses (%v), %d records remain, and promotions wait for %q", err, len(s.stored(t)), keeper.Chain.Capacity().WhyFull)
 	}
 	keeper.Bucket = works
 	storeRecords(t, keeper)
-	if got := len(uploadedRecords(t, works, "cluster-001")); got != 30 || len(s.stored(t)) != 10 || keeper.Chain.WhyFull() != "" {
-		t.Fatalf("the bucket has %d records and the cluster %d, and promotions wait for %q", got, len(s.stored(t)), keeper.Chain.WhyFull())
+	if got := len(uploadedRecords(t, works, "cluster-001")); got != 30 || len(s.stored(t)) != 10 || keeper.Chain.Capacity().WhyFull != "" {
+		t.Fatalf("the bucket has %d records and the cluster %d, and promotions wait for %q", got, len(s.stored(t)), keeper.Chain.Capacity().WhyFull)
 	}
 	if err := works.Create(t.Context(), "cluster-001", auditrecord.SegmentName(1, 30), []byte("other")); err == nil {
 		t.Fatal("a segment was overwritten")

@@ -104,6 +104,7 @@ var rights = map[string][]string{
 		"countersign-system: delete,get /secrets [countersign-signing-key-a countersign-signing-key-b]",
 		"countersign-system: get,update coordination.k8s.io/leases [countersign-operator]",
 		"countersign-system: get,update /configmaps [countersign-trusted-keys]",
+		"countersign-system: get /configmaps [countersign-audit-export]",
 		"countersign-system: get,patch /configmaps [countersign-policy-deletions]",
 		"countersign-system: get,update /secrets [countersign-webhook-certificate]",
 	},
