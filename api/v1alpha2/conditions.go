@@ -25,6 +25,8 @@ const (
 	ConditionReviewPending = "ReviewPending"
 	// ConditionPaused: True while spec.paused is true.
 	ConditionPaused = "Paused"
+	// ConditionAuditPressure: True while the cluster's audit trail is near or at its size limit.
+	ConditionAuditPressure = "AuditPressure"
 )
 
 // Reasons that several conditions share.
@@ -417,4 +419,22 @@ const (
 	// Next: review it now, as for ReviewPending. Until then, approvals cannot promote a candidate.
 	// Run: kubectl countersign break-glass review RELEASE -n NAMESPACE --verdict VERDICT
 	ReasonReviewOverdue = "ReviewOverdue"
+)
+
+// Reasons of the condition AuditPressure.
+const (
+	// ReasonAuditTrailNearLimit: the AuditRecords use at least 70% of their size limit. Promotions still work.
+	//
+	// On: AuditPressure=True.
+	// Next: ask the platform team to export the audit trail and confirm the export, to configure or fix the bucket, or to
+	//   raise the Helm value audit.maxSize.
+	// Run: kubectl countersign audit export DIR --confirm
+	ReasonAuditTrailNearLimit = "AuditTrailNearLimit"
+	// ReasonAuditTrailFull: promotions wait, because the AuditRecords have reached their size limit. Rollbacks,
+	// reinstatements, break-glass and new values of Secrets still work.
+	//
+	// On: AuditPressure=True.
+	// Next: ask the platform team to free capacity, as for AuditTrailNearLimit. Approvals remain valid.
+	// Run: kubectl countersign audit export DIR --confirm
+	ReasonAuditTrailFull = "AuditTrailFull"
 )

@@ -236,6 +236,9 @@ audit:
   secret: ""
   # Maximum size of the AuditRecords in the cluster, for example 500Mi. Defaults to 100Mi.
   maxSize: ""
+  # At maxSize, delete the oldest AuditRecords even if they have no other copy, so that no
+  # promotion waits. For test clusters without a bucket.
+  dropUnsaved: false
 
 # Messages to Slack or Teams about required approvals, promotions, rollbacks, vetoes and
 # break-glass (docs/operations/integrations.md).

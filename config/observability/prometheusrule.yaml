@@ -189,7 +189,7 @@ spec:
         severity: warning
       annotations:
         summary: "The audit trail uses more than 70% of its size limit"
-        description: "At the size limit, the operator drops the oldest records. With a bucket, promotions wait instead. Export the audit trail, and configure or fix the bucket."
+        description: "At the size limit, promotions wait. Without a bucket, 30 days of warnings come first. Confirm an export of the audit trail, or configure or fix the bucket."
         runbook: "kubectl countersign doctor"
         runbook_url: "https://github.com/countersign/countersign/blob/main/docs/security/audit-trail.md#size-limit"
     - alert: CountersignRecordsNotUploaded

@@ -13,3 +13,4 @@ resources:
 - people.yaml
 - owners.yaml
 - policy-deletions.yaml
+- audit-export.yaml

@@ -11,7 +11,8 @@
 // operator stores only one record at a time.
 //
 // The Keeper runs in the leader. It writes the daily inventory, and a record for each change of a policy, of the
-// keys or of the gate. It also deletes the oldest records when they reach their size limit.
+// keys or of the gate. It also deletes old records that the bucket or a confirmed export has saved. If nothing saves
+// them, Releases warn, and promotions finally wait.
 //
 // After a restore of etcd, the bucket can have newer AuditRecords than the cluster. The operator then starts a
 // new folder instead of overwriting them.
@@ -58,17 +59,18 @@ type Chain struct {
 	Keys func() []receipt.Key
 	// Limit is the bound for the records in the cluster, in bytes. Zero means none.
 	Limit int64
-	// HasBucket says that promotions wait at the bound. Otherwise, the Keeper drops the oldest records.
+	// HasBucket says that the Keeper uploads the records. Promotions then wait at the bound without a warningPeriod.
 	HasBucket bool
+	// DropsUnsaved says that the Keeper drops the oldest records at the bound, so that no promotion waits. It excludes HasBucket.
+	DropsUnsaved bool
 
 	createLock sync.Once
 	// appendLock holds a value while a goroutine appends. It is a channel, so that a caller can stop waiting when its
-	// context ends. It protects the next four fields.
+	// context ends. It protects the next three fields.
 	appendLock chan struct{}
 	loaded     bool
 	headNumber int64
 	headHash   string
-	quota      quota
 
 	// mu protects index.
 	mu    sync.Mutex
@@ -76,14 +78,14 @@ type Chain struct {
 }
 
 // Append sets the version, number, previous hash, time and cluster of r, and stores it. Usually that is one request. It never
-// rejects a record for lack of capacity, but abandoned candidates have a quota. After an error the record may exist, and the
+// rejects a record for lack of capacity, but some types have a quota. After an error the record may exist, and the
 // caller appends it again.
 func (c *Chain) Append(ctx context.Context, r *record.Record) error {
 	err := c.withAppendLock(ctx, func() error {
-		if r.Type == record.TypeAbandonment {
+		if hasQuota(r) {
 			return c.writeWithinQuota(ctx, r)
 		}
-		return c.writeWithKeys(ctx, r)
+		return c.writeWithKeys(ctx, r, nil)
 	})
 	if err != nil {
 		return fmt.Errorf("write the audit record: %w", err)
@@ -92,19 +94,11 @@ func (c *Chain) Append(ctx context.Context, r *record.Record) error {
 }
 
 // writeWithKeys writes a record after the keys of its receipts. The caller holds appendLock.
-func (c *Chain) writeWithKeys(ctx context.Context, r *record.Record) error {
+func (c *Chain) writeWithKeys(ctx context.Context, r *record.Record, annotations map[string]string) error {
 	if err := c.announceKeysIfNew(ctx, keysOf(r)); err != nil {
 		return err
 	}
-	return c.writeRecord(ctx, r)
-}
-
-// WhyFull returns why promotions must wait, or an empty string.
-func (c *Chain) WhyFull() string {
-	if !c.HasBucket || c.Limit == 0 || c.totalSize() < c.Limit {
-		return ""
-	}
-	return "The cluster has no capacity for more audit records until the bucket accepts them. Ask the platform team to fix the bucket"
+	return c.writeRecord(ctx, r, annotations)
 }
 
 func (c *Chain) totalSize() int64 {
@@ -132,8 +126,7 @@ func (c *Chain) withAppendLock(ctx context.Context, do func() error) error {
 
 // loadIndex reads the metadata of all records, and the content of the last one.
 func (c *Chain) loadIndex(ctx context.Context) error {
-
-	var found index
+	found := index{isComplete: true}
 	kind := &metav1.PartialObjectMetadataList{}
 	kind.SetGroupVersionKind(v1alpha2.GroupVersion.WithKind("AuditRecordList"))
 	for stored, err := range paging.List[*metav1.PartialObjectMetadata](ctx, c.Client, kind, paging.Limits{PageSize: pageSize}) {
@@ -174,11 +167,11 @@ func (c *Chain) readRecord(ctx context.Context, number int64) (*v1alpha2.AuditRe
 	return stored, line, nil
 }
 
-// writeRecord stores r after the head. The caller holds appendLock.
+// writeRecord stores r after the head, with additional annotations. The caller holds appendLock.
 //
 // For example, the head is record 41, and the API server answers that record 42 already exists. writeRecord then reads
 // record 42. If that record equals r except for its time, an earlier request has stored r. Otherwise, writeRecord tries number 43.
-func (c *Chain) writeRecord(ctx context.Context, r *record.Record) error {
+func (c *Chain) writeRecord(ctx context.Context, r *record.Record, annotations map[string]string) error {
 	ctx, cancel := context.WithTimeout(ctx, writeTimeout)
 	defer cancel()
 	for {
@@ -193,6 +186,7 @@ func (c *Chain) writeRecord(ctx context.Context, r *record.Record) error {
 		}
 
 		object := c.newAuditRecord(r, line)
+		maps.Copy(object.Annotations, annotations)
 		err = c.Client.Create(ctx, object)
 		if err == nil {
 			c.advanceHead(object, line)
@@ -238,7 +232,7 @@ func (c *Chain) announceKeysIfNew(ctx context.Context, used []receipt.Key) error
 			all = append(all, key)
 		}
 	}
-	return c.writeRecord(ctx, newControlRecord(record.Control{Kind: record.ControlKeys, Keys: all}))
+	return c.writeRecord(ctx, newControlRecord(record.Control{Kind: record.ControlKeys, Keys: all}), nil)
 }
 
 // announceCurrentKeysIfNew records the current keys if one of them is new.
@@ -303,6 +297,9 @@ func (c *Chain) newAuditRecord(r *record.Record, line []byte) *v1alpha2.AuditRec
 	}
 	if c.HasBucket {
 		o.Annotations[record.BucketAnnotation] = "true"
+	}
+	if c.DropsUnsaved {
+		o.Annotations[record.DropAnnotation] = "true"
 	}
 	if subject, state := stateOf(r); subject != "" {
 		o.Annotations[subjectAnnotation] = subject

@@ -27,6 +27,7 @@ const (
 	keysSubject      = "Keys"
 	selfTestSubject  = "Gate"
 	droppedSubject   = "Dropped"
+	capacitySubject  = "Capacity"
 	restoreSubject   = "Restore"
 	inventorySubject = "Inventory"
 )
@@ -42,6 +43,9 @@ type index struct {
 	size int64
 	// latest has the last record of each subject.
 	latest map[string]subjectState
+	quota  quota
+	// isComplete is false until the Chain has listed the records.
+	isComplete bool
 }
 
 // entry is the number of a record, and its size in etcd.
@@ -64,6 +68,7 @@ func (x *index) add(o *metav1.ObjectMeta) {
 	size = max(size, overhead)
 	x.entries = append(x.entries, entry{number, size})
 	x.size += size
+	x.quota.add(o)
 	if subject := o.Annotations[subjectAnnotation]; subject != "" {
 		if x.latest == nil {
 			x.latest = map[string]subjectState{}
@@ -97,6 +102,8 @@ func stateOf(r *record.Record) (subject, state string) {
 		return selfTestSubject, strconv.FormatBool(c.Verified)
 	case record.ControlRestore:
 		return restoreSubject, c.Name
+	case record.ControlCapacity:
+		return capacitySubject, warning{since: c.WarnedSince, limit: c.Limit}.state()
 	case record.ControlDropped:
 		return droppedSubject, strconv.FormatInt(c.Through, 10)
 	}

@@ -37,7 +37,7 @@ const (
 	settleTime = time.Minute
 )
 
-// Keeper records the daily inventory, and each change of a policy, the keys or the gate. It keeps all records within their size limit.
+// Keeper records the daily inventory, and each change of a policy, the keys or the gate. It deletes old records that are saved.
 // Add it to the manager. It runs only in the leader.
 type Keeper struct {
 	Chain *Chain
@@ -57,8 +57,10 @@ type Keeper struct {
 	People identity.Rule
 	// Bucket may be nil.
 	Bucket *bucket.Bucket
-	// OnFullChanged is called when the result of Chain.WhyFull changes. It may be nil.
-	OnFullChanged func()
+	// Exports is record.ExportConfigMap, which says what an export has saved. A Keeper with a bucket ignores it.
+	Exports client.ObjectKey
+	// OnCapacityChanged is called when the result of Chain.Capacity changes. It may be nil.
+	OnCapacityChanged func()
 
 	// mu protects pendingPolicies.
 	mu sync.Mutex
@@ -69,8 +71,10 @@ type Keeper struct {
 	hashesOfEarlierRecords map[string]string
 
 	selfTest selfTestHistory
-	// lastFullReason says why the chain was full at the last call of OnFullChanged. It is empty if the chain had capacity.
-	lastFullReason string
+	// lastCapacity is the capacity at the last call of OnCapacityChanged, or nil.
+	lastCapacity *world.Capacity
+	// ignoredExport is the last confirmation that did not match the chain. The Keeper logs it only once.
+	ignoredExport record.Export
 	// pendingInventory has the content of the inventory records that are not written yet.
 	pendingInventory []*record.Inventory
 	// folder is the folder of this chain in the bucket. It is empty until the Keeper has compared the bucket with the cluster.
@@ -266,12 +270,12 @@ func (k *Keeper) recordControl(ctx context.Context) error {
 	return k.Chain.announceCurrentKeysIfNew(ctx)
 }
 
-// reportUsage updates the metric of the size, and calls OnFullChanged if the result of Chain.WhyFull has changed.
+// reportUsage updates the metric of the size, and calls OnCapacityChanged if the result of Chain.Capacity has changed.
 func (k *Keeper) reportUsage() {
-	reason := k.Chain.WhyFull()
-	if reason != k.lastFullReason && k.OnFullChanged != nil {
-		k.lastFullReason = reason
-		k.OnFullChanged()
+	capacity := k.Chain.Capacity()
+	if k.OnCapacityChanged != nil && (k.lastCapacity == nil || capacity != *k.lastCapacity) {
+		k.lastCapacity = &capacity
+		k.OnCapacityChanged()
 	}
 	if k.Chain.Limit > 0 {
 		usageRatio.Set(float64(k.Chain.totalSize()) / float64(k.Chain.Limit))

@@ -34,8 +34,8 @@ const (
 var (
 	usageRatio = prometheus.NewGauge(prometheus.GaugeOpts{
 		Name: "countersign_audit_usage_ratio",
-		Help: "Size of the audit records in the cluster, divided by --audit-max-size. At 1, the operator drops the oldest records. With " +
-			"a bucket, promotions wait instead. Only the leader's value is current.",
+		Help: "Size of the audit records in the cluster, divided by --audit-max-size. At 1, promotions wait. Without a bucket, " +
+			"30 days of warnings come first. Only the leader's value is current.",
 	})
 	uploadFailing = prometheus.NewGauge(prometheus.GaugeOpts{
 		Name: "countersign_audit_upload_failing",
@@ -47,16 +47,25 @@ var (
 // Collectors returns the metrics of the records.
 func Collectors() []prometheus.Collector { return []prometheus.Collector{usageRatio, uploadFailing} }
 
-// UploadAndPrune uploads the new records, and deletes old ones. Start calls it periodically.
+// UploadAndPrune uploads the new records, deletes old ones, and records the warning about the size limit. Start calls it periodically.
 func (k *Keeper) UploadAndPrune(ctx context.Context) error {
 	// Taking the lock loads the index, if it is not loaded yet.
 	if err := k.Chain.withAppendLock(ctx, func() error { return nil }); err != nil {
 		return err
 	}
-	if k.Bucket == nil {
-		return k.dropOldestIfFull(ctx)
+	var err error
+	switch {
+	case k.Bucket != nil:
+		err = k.uploadAndDeleteUploaded(ctx)
+	case k.Chain.DropsUnsaved:
+		err = k.dropOldestIfFull(ctx)
+	default:
+		err = k.dropExported(ctx)
 	}
+	return errors.Join(err, k.recordWarning(ctx))
+}
 
+func (k *Keeper) uploadAndDeleteUploaded(ctx context.Context) error {
 	for {
 		more, err := k.uploadSegment(ctx)
 		if err != nil {
@@ -69,14 +78,17 @@ func (k *Keeper) UploadAndPrune(ctx context.Context) error {
 		}
 	}
 	uploadFailing.Set(0)
-
-	// A quarter of the size limit stays for the web page. The rest is headroom for an outage of the bucket.
-	x := k.Chain.copyIndex()
-	if k.Chain.Limit == 0 || x.size <= k.Chain.Limit/4 {
-		return nil
-	}
-	through, _ := x.selectOldest(k.Chain.Limit / 5)
+	through := k.Chain.copyIndex().selectSurplus(k.Chain.Limit)
 	return k.deleteThrough(ctx, min(through, k.uploadedThrough-1)) // selectFolder needs the last uploaded record
+}
+
+// selectSurplus returns the last record that the cluster does not keep once it is saved, or 0. A quarter of the size limit stays for the
+// web page. The rest is headroom for an outage of the bucket, or for the time until the next export.
+func (x index) selectSurplus(limit int64) (through int64) {
+	if limit > 0 && x.size > limit/4 {
+		through, _ = x.selectOldest(limit / 5)
+	}
+	return through
 }
 
 // selectOldest returns the last record to delete, so that the others have at most this size. It also returns the freed bytes.
@@ -97,11 +109,24 @@ func (x index) selectOldest(size int64) (through, freed int64) {
 	return through, freed
 }
 
-// dropOldestIfFull deletes the oldest records at the size limit. A record announces that first.
+// dropExported deletes the surplus records that a confirmed export has saved.
+func (k *Keeper) dropExported(ctx context.Context) error {
+	x := k.Chain.copyIndex()
+	through := max(x.selectSurplus(k.Chain.Limit), k.announcedDrop())
+	if len(x.entries) == 0 || x.entries[0].number > through {
+		return nil
+	}
+	// This also limits an announced drop, because versions up to 0.5.0 announced records that nobody had saved.
+	exported, err := k.exportedThrough(ctx, x.entries[0].number)
+	if err != nil || exported == 0 {
+		return err
+	}
+	return k.drop(ctx, min(through, exported), fmt.Sprintf("A confirmed export has the records up to %d", exported))
+}
+
+// dropOldestIfFull deletes the oldest tenth of the records at the size limit.
 func (k *Keeper) dropOldestIfFull(ctx context.Context) error {
-	// An earlier call can have announced a drop without finishing it.
-	announced, _ := strconv.ParseInt(k.Chain.latestOf(droppedSubject).state, 10, 64)
-	if err := k.deleteThrough(ctx, announced); err != nil {
+	if err := k.deleteThrough(ctx, k.announcedDrop()); err != nil {
 		return err
 	}
 
@@ -114,16 +139,22 @@ func (k *Keeper) dropOldestIfFull(ctx context.Context) error {
 	if freed < limit/10 { // the latest records alone are too large, and each drop would add another
 		return nil
 	}
+	return k.drop(ctx, through, "The records reached their size limit, and the operator is configured to drop unsaved records")
+}
 
+// announcedDrop returns the last record of the latest drop, which an earlier call may not have finished.
+func (k *Keeper) announcedDrop() int64 {
+	through, _ := strconv.ParseInt(k.Chain.latestOf(droppedSubject).state, 10, 64)
+	return through
+}
+
+// drop deletes the records through a number. A record announces that first.
+func (k *Keeper) drop(ctx context.Context, through int64, why string) error {
 	_, line, err := k.Chain.readRecord(ctx, through)
 	if client.IgnoreNotFound(err) != nil {
 		return err
 	}
-	dropped := record.Control{
-		Kind:    record.ControlDropped,
-		Through: through,
-		Message: "The records reached their size limit, and no bucket is configured",
-	}
+	dropped := record.Control{Kind: record.ControlDropped, Through: through, Message: why}
 	if err == nil {
 		dropped.Hash = record.Hash(line)
 	}
@@ -162,12 +193,13 @@ func (k *Keeper) deleteThrough(ctx context.Context, through int64) error {
 	return nil
 }
 
-// repeatIfNeeded appends the last record of a policy, the keys or the gate again, if it is about to be deleted. So the next
-// leader still finds what changed while no operator ran. The caller holds appendLock.
+// repeatIfNeeded appends the last record of a policy, the keys, the gate or a warning again, if it is about to be deleted. So
+// the next leader still finds what changed while no operator ran. The caller holds appendLock.
 func (c *Chain) repeatIfNeeded(ctx context.Context, subject string, through int64) error {
 	latest := c.latestOf(subject)
 	isExistingPolicy := strings.HasPrefix(subject, policyPrefix) && latest.state != ""
-	stillApplies := subject == keysSubject || subject == selfTestSubject || isExistingPolicy
+	isWarning := subject == capacitySubject && latest.state != ""
+	stillApplies := subject == keysSubject || subject == selfTestSubject || isExistingPolicy || isWarning
 	if !stillApplies || latest.number > through {
 		return nil
 	}
@@ -185,7 +217,7 @@ func (c *Chain) repeatIfNeeded(ctx context.Context, subject string, through int6
 	r.Control.Repeated = true
 	r.By = nil
 	r.UnknownPerson = false
-	return c.writeRecord(ctx, r)
+	return c.writeRecord(ctx, r, nil)
 }
 
 // uploadSegment writes the next segment. It returns true if more records wait.

@@ -49,8 +49,9 @@ type Options struct {
 	notifyRetryFor time.Duration
 	chatFile       string
 
-	auditBucket string
-	auditSize   string
+	auditBucket       string
+	auditSize         string
+	auditDropsUnsaved bool
 }
 
 // BindFlags defines the flags. serve.Main adds those for logs and memory.
@@ -152,8 +153,11 @@ func (o *Options) BindFlags(flags *flag.FlagSet) {
 		"URL of an S3 bucket for the audit trail, such as https://s3.example.com/BUCKET/PREFIX. "+
 			"The usual AWS variables or the identity of the Pod give the credentials. Empty keeps records only in the cluster")
 	flags.StringVar(&o.auditSize, "audit-max-size", "100Mi",
-		"maximum size of the AuditRecords in the cluster. At this size, the operator drops the oldest records. "+
-			"With a bucket, promotions wait instead")
+		"maximum size of the AuditRecords in the cluster. At this size, promotions wait until the bucket or a confirmed export has "+
+			"the records. Without a bucket, 30 days of warnings come first")
+	flags.BoolVar(&o.auditDropsUnsaved, "audit-drop-unsaved", false,
+		"at --audit-max-size, delete the oldest records even if they have no other copy, so that no promotion waits. "+
+			"For test clusters. It has no effect with a bucket")
 }
 
 // operatorUser is the name of the operator's ServiceAccount as a user.

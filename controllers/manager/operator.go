@@ -177,23 +177,25 @@ func (p *process) setUpAudit(ring *signingkey.Ring, tester *selftest.Tester, cha
 		return nil, fmt.Errorf("--audit-max-size is %q; write a size of at least 1Mi, such as 100Mi", p.options.auditSize)
 	}
 	chain := &audit.Chain{
-		Client:    p.direct,
-		Cluster:   p.cluster,
-		Now:       time.Now,
-		Keys:      ring.Keys,
-		Limit:     size.Value(),
-		HasBucket: p.options.auditBucket != "",
+		Client:       p.direct,
+		Cluster:      p.cluster,
+		Now:          time.Now,
+		Keys:         ring.Keys,
+		Limit:        size.Value(),
+		HasBucket:    p.options.auditBucket != "",
+		DropsUnsaved: p.options.auditDropsUnsaved && p.options.auditBucket == "",
 	}
 	keeper := &audit.Keeper{
-		Chain:         chain,
-		Cache:         p.mgr.GetCache(),
-		Pods:          caches.Live{Reader: p.direct},
-		SelfTest:      tester.State,
-		OnFullChanged: changed,
-		Verifier:      ring.Verifier,
-		Deletions:     client.ObjectKey{Namespace: p.options.namespace, Name: receipt.PolicyDeletionsConfigMap},
-		People:        p.people,
-		Scope:         p.scope,
+		Chain:             chain,
+		Cache:             p.mgr.GetCache(),
+		Pods:              caches.Live{Reader: p.direct},
+		SelfTest:          tester.State,
+		OnCapacityChanged: changed,
+		Exports:           client.ObjectKey{Namespace: p.options.namespace, Name: record.ExportConfigMap},
+		Verifier:          ring.Verifier,
+		Deletions:         client.ObjectKey{Namespace: p.options.namespace, Name: receipt.PolicyDeletionsConfigMap},
+		People:            p.people,
+		Scope:             p.scope,
 	}
 	if chain.HasBucket {
 		if keeper.Bucket, err = bucket.Open(p.options.auditBucket); err != nil {
@@ -203,7 +205,10 @@ func (p *process) setUpAudit(ring *signingkey.Ring, tester *selftest.Tester, cha
 
 	p.recordRestore = func(ctx context.Context) error {
 		// The running Chain remembers a head from before the restore, so a new Chain appends this record.
-		fresh := &audit.Chain{Client: p.direct, Cluster: p.cluster, Now: time.Now, Limit: chain.Limit, HasBucket: chain.HasBucket}
+		fresh := &audit.Chain{
+			Client: p.direct, Cluster: p.cluster, Now: time.Now,
+			Limit: chain.Limit, HasBucket: chain.HasBucket, DropsUnsaved: chain.DropsUnsaved,
+		}
 		return fresh.Append(ctx, &record.Record{
 			Type:    record.TypeControl,
 			Control: &record.Control{Kind: record.ControlRestore, Message: "etcd was restored from a backup"},

@@ -30,8 +30,8 @@ import (
 type Audit interface {
 	// Append adds a record to the chain. After an error, the record may exist.
 	Append(ctx context.Context, r *record.Record) error
-	// WhyFull says why promotions must wait, or returns an empty string.
-	WhyFull() string
+	// Capacity says whether promotions must wait, or soon will.
+	Capacity() world.Capacity
 }
 
 const (
@@ -77,7 +77,7 @@ func (r *Reconciler) readAudit(w *world.World) {
 	}
 	w.Audit.Failure = l.failure
 	if r.Audit != nil {
-		w.Audit.WhyFull = r.Audit.WhyFull()
+		w.Audit.Capacity = r.Audit.Capacity()
 	}
 }
 

@@ -26,6 +26,7 @@ import (
 	"github.com/countersign/countersign/internal/approval/receipt"
 	"github.com/countersign/countersign/internal/approval/record"
 	"github.com/countersign/countersign/internal/revision/digest"
+	"github.com/countersign/countersign/internal/rollout/world"
 )
 
 // troubled is the real chain, whose API server can refuse records or never answer.
@@ -37,7 +38,7 @@ type troubled struct {
 	full    string
 }
 
-func (c *troubled) WhyFull() string { return c.full }
+func (c *troubled) Capacity() world.Capacity { return world.Capacity{WhyFull: c.full} }
 func (c *troubled) Append(ctx context.Context, r *record.Record) error {
 	if c.silent != nil {
 		<-c.silent

@@ -59,10 +59,11 @@ func warnIfNotServing(rel *v1alpha2.Release, policies []approval.Policy, object 
 	}
 	// This text names no version, because the name of a version can change between two objects of one apply.
 	warning := "This change does not serve until Release " + rel.Name + " promotes it. " + describeStart(rel, policies) + details
+	warnings := append([]string{warning}, summary.WarnOfAuditPressure(status)...)
 	if attempt := summary.DescribeStoppedImage(status, images); attempt != "" {
-		return []string{attempt, warning}
+		return append([]string{attempt}, warnings...)
 	}
-	return []string{warning}
+	return warnings
 }
 
 // describeStoppedRevision returns, for example, "v2, which was rolled back". It is empty if no such revision has the content.

@@ -52,6 +52,9 @@ type model struct {
 	// otherServiceHasPeers gives the otherService publishNotReadyAddresses.
 	otherServiceHasPeers bool
 
+	// auditCapacity is that of the audit trail.
+	auditCapacity world.Capacity
+
 	changeCause string
 	t           tester
 	// revisionServices are in the order of their creation.
@@ -416,6 +419,7 @@ func (w *model) observe() world.World {
 			BreakGlassReviews:  slices.Clone(w.reviews),
 		},
 	}
+	s.Audit.Capacity = w.auditCapacity
 	w.readColors(&s)
 	s.NotInIndex = w.unlisted
 	s.AccessModes = maps.Clone(w.accessModes)

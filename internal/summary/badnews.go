@@ -16,7 +16,7 @@ import (
 )
 
 // BadNews returns the warnings with which the candidate's summary begins: rejections, retried tests, content that was rolled back or
-// vetoed, and injected configuration. It needs only the status, and returns nil without a candidate.
+// vetoed, injected configuration, and a full audit trail. It needs only the status, and returns nil without a candidate.
 func BadNews(status *v1alpha2.ReleaseStatus) []string {
 	if status.Candidate == nil {
 		return nil
@@ -34,7 +34,7 @@ func BadNews(status *v1alpha2.ReleaseStatus) []string {
 		cause := "Deployment " + stranded[service] + " cannot start without the Release"
 		news = append(news, "Causes an outage of Service "+service+", because "+cause)
 	}
-	return slices.Compact(news)
+	return append(slices.Compact(news), WarnOfAuditPressure(status)...)
 }
 
 func describeRejections(votes []v1alpha2.VoteStatus) (sentences []string) {

@@ -100,6 +100,9 @@ spec:
         {{- with .Values.audit.maxSize }}
         - --audit-max-size={{ . }}
         {{- end }}
+        {{- if .Values.audit.dropUnsaved }}
+        - --audit-drop-unsaved
+        {{- end }}
         {{- with .Values.traces.endpoint }}
         - --traces-endpoint={{ . }}
         {{- end }}

@@ -118,6 +118,10 @@ rules:
   resources: [configmaps]
   resourceNames: [countersign-policy-deletions]
   verbs: [get, patch]
+- apiGroups: [""]
+  resources: [configmaps]
+  resourceNames: [countersign-audit-export]
+  verbs: [get]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding

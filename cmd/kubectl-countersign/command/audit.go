@@ -82,7 +82,8 @@ func requireOneDirectory(cmd *cobra.Command, args []string) error {
 }
 
 func (p *plugin) auditExportCommand() *cobra.Command {
-	var address string
+	var address, system string
+	var confirms bool
 	cmd := &cobra.Command{
 		Use:   "export DIR",
 		Short: "Add the new records of all namespaces to an archive, verify it, and print its head",
@@ -91,6 +92,9 @@ func (p *plugin) auditExportCommand() *cobra.Command {
 			if hasNamespaceFlag(cmd) {
 				return errors.New("export takes no --namespace, because only an archive with all records can be verified\n" +
 					"Filter it afterwards: kubectl countersign audit list DIR -n NAMESPACE")
+			}
+			if confirms && address != "" {
+				return errors.New("--confirm is for an export from the cluster: omit it, because the operator knows what its bucket has")
 			}
 			added, err := p.exportRecords(cmd.Context(), address, args[0])
 			if err != nil {
@@ -105,12 +109,31 @@ func (p *plugin) auditExportCommand() *cobra.Command {
 				p.printLine("%s", line)
 			}
 			p.printLine("Added %d records to %s, which has records %d to %d.\nHead: %s", added, args[0], v.First, v.Last, v.Head)
-			return v.Err()
+			if !confirms {
+				return v.Err()
+			}
+			return p.confirmExport(cmd.Context(), system, args[0], v)
 		},
 	}
+	cmd.Flags().BoolVar(&confirms, "confirm", false,
+		"Confirm that DIR is kept permanently, so that the operator may delete its records from the cluster. "+
+			"Requires the ClusterRole countersign-audit-archivist")
+	cmd.Flags().StringVar(&system, "system-namespace", systemNamespace, "Namespace of the operator, for --confirm")
 	cmd.Flags().StringVar(&address, "bucket", "",
 		"Read this bucket instead of the cluster, as in https://HOST/BUCKET/PREFIX. Credentials come from the usual AWS variables")
 	return cmd
+}
+
+func (p *plugin) confirmExport(ctx context.Context, system, dir string, v *archive.Verification) error {
+	s, err := p.connect()
+	if err == nil {
+		err = archive.Confirm(ctx, s.Client, system, dir, v)
+	}
+	if err != nil {
+		return fmt.Errorf("the export is not confirmed: %w", err)
+	}
+	p.printLine("Confirmed. The operator may now delete the records up to %d, so keep %s.", v.Last, dir)
+	return nil
 }
 
 func (p *plugin) exportRecords(ctx context.Context, address, dir string) (int64, error) {

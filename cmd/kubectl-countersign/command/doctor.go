@@ -174,6 +174,7 @@ func readRecordStore(ctx context.Context, s *session.Session) (store view.Record
 		// The last record of the list decides about the limit and the bucket.
 		store.Limit, _ = strconv.ParseInt(stored.Annotations[record.LimitAnnotation], 10, 64)
 		store.HasBucket = stored.Annotations[record.BucketAnnotation] == "true"
+		store.DropsUnsaved = stored.Annotations[record.DropAnnotation] == "true"
 	}
 	return store, nil
 }

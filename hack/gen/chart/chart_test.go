@@ -426,6 +426,7 @@ func TestValues(t *testing.T) {
 		{"audit.bucket", "audit: {bucket: 'https://s3.example.com/records/prod'}", both[:1], container + "args.7", `"--audit-bucket=https://s3.example.com/records/prod"`},
 		{"audit.secret", "audit: {secret: s}", both[:1], container + "envFrom.0.secretRef.name", `"s"`},
 		{"audit.maxSize", "audit: {maxSize: 1Gi}", both[:1], container + "args.7", `"--audit-max-size=1Gi"`},
+		{"audit.dropUnsaved", "audit: {dropUnsaved: true}", both[:1], container + "args.7", `"--audit-drop-unsaved"`},
 		{"traces.endpoint", "traces: {endpoint: 'http://collector:4318/v1/traces'}", both[:1], container + "args.7", `"--traces-endpoint=http://collector:4318/v1/traces"`},
 		{"notifications.url", "notifications: {url: 'https://hooks.example.com/x'}", both[:1], container + "args.7", `"--notify-url=https://hooks.example.com/x"`},
 		{"notifications.url", "notifications: {url: 'https://hooks.example.com/x'}", both[:1], container + "args.8", `"--notify-key-file=/etc/countersign/notifications/key"`},

@@ -231,6 +231,9 @@ const flags = commonFlags + `        {{- with .Values.operator.keyAge }}
         {{- with .Values.audit.maxSize }}
         - --audit-max-size={{ . }}
         {{- end }}
+        {{- if .Values.audit.dropUnsaved }}
+        - --audit-drop-unsaved
+        {{- end }}
         {{- with .Values.traces.endpoint }}
         - --traces-endpoint={{ . }}
         {{- end }}

@@ -333,11 +333,12 @@ type ControlKind string
 
 // Values of ControlKind.
 const (
-	ControlPolicy   ControlKind = "Policy"  // Name, and Policy unless it was deleted
-	ControlKeys     ControlKind = "Keys"    // Keys
-	ControlSelfTest ControlKind = "Gate"    // Verified and Message
-	ControlDropped  ControlKind = "Dropped" // Through and Hash
-	ControlRestore  ControlKind = "Restore" // Message, and Name if a new folder of the bucket begins
+	ControlPolicy   ControlKind = "Policy"   // Name, and Policy unless it was deleted
+	ControlKeys     ControlKind = "Keys"     // Keys
+	ControlSelfTest ControlKind = "Gate"     // Verified and Message
+	ControlDropped  ControlKind = "Dropped"  // Through and Hash
+	ControlRestore  ControlKind = "Restore"  // Message, and Name if a new folder of the bucket begins
+	ControlCapacity ControlKind = "Capacity" // Message, and WarnedSince and Limit unless the warning ends
 )
 
 // Control is a change of the control itself.
@@ -353,6 +354,9 @@ type Control struct {
 	// Through is the number of the last record that the cluster drops without a bucket, and Hash is its hash.
 	Through int64  `json:"through,omitempty"`
 	Hash    string `json:"hash,omitempty"`
+	// WarnedSince is since when all Releases warn that promotions will wait when the records reach Limit, in bytes.
+	WarnedSince time.Time `json:"warnedSince,omitzero"`
+	Limit       int64     `json:"limit,omitempty"`
 }
 
 // Inventory lists the workloads in the namespaces that policies cover. A large one takes several records.

@@ -11,4 +11,9 @@ const (
 	LimitAnnotation = "countersign.dev/limit"
 	// BucketAnnotation is "true" if the operator uploads the records to a bucket.
 	BucketAnnotation = "countersign.dev/bucket"
+	// DropAnnotation is "true" if the operator drops records that have no other copy.
+	DropAnnotation = "countersign.dev/drop-unsaved"
 )
+
+// WarnPercent is the usage of the size limit at which Releases and doctor warn, like the alert CountersignRecordsNearLimit.
+const WarnPercent = 70

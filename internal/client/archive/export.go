@@ -172,7 +172,8 @@ func (w *writer) addRecord(object *v1alpha2.AuditRecord) (int64, error) {
 func (w *writer) checkContinuesArchive(number int64, line []byte) error {
 	if number > w.last+1 {
 		return fmt.Errorf("the cluster no longer has records %d to %d\n"+
-			"Fetch them with --bucket. Without a bucket, keep this archive, and export into a new directory", w.last+1, number-1)
+			"Fetch them with --bucket. Without a bucket, continue a copy of the confirmed archive, or export into a new directory",
+			w.last+1, number-1)
 	}
 	r, _ := record.Parse(line)
 	isHead := record.Hash(line) == w.head

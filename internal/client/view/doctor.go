@@ -151,7 +151,7 @@ func CheckupOf(installed *Installation) Checkup {
 	c.listWarnings(installed.Releases)
 	c.checkHazards(installed)
 	c.checkHooks(installed)
-	c.checkRecordStore(installed.Records)
+	c.checkRecordStore(installed.Records, installed.Releases...)
 	c.checkLogin(installed)
 	c.checkGroups(installed)
 	c.Findings = append(c.Findings, examineWays(installed)...)

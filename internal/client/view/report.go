@@ -238,6 +238,7 @@ func ReportOf(w *World) Report {
 		r.Excluded = approval.Exclusions(w.People, candidate)
 		if candidate.VetoTime == nil {
 			r.BadNews = summary.BadNews(status)
+			r.Notes = slices.DeleteFunc(r.Notes, func(note string) bool { return slices.Contains(r.BadNews, note) })
 		}
 	}
 

@@ -69,13 +69,15 @@ func (g *Gate) bypassesVotes() bool {
 }
 
 // awaitsAuditRecords reports whether the operator cannot store the AuditRecord of a promotion now. The earlier records of the
-// Release have to be stored first. If the cluster has no capacity for more AuditRecords, break-glass and a reinstatement still
-// work.
+// Release have to be stored first. If the cluster has no capacity for more AuditRecords, break-glass, a reinstatement and new
+// values of Secrets still work.
 func (g *Gate) awaitsAuditRecords() bool {
 	if g.in.Audit.HasBacklog || g.in.Audit.AwaitsTurn {
 		return true
 	}
-	return g.in.Audit.WhyFull != "" && !g.bypassesVotes()
+	mayBeFull := g.in.Audit.WhyFull != "" || g.in.Audit.SizeUnknown
+	changesOnlySecrets := g.candidate.Status != nil && g.candidate.Status.ChangesOnlySecrets
+	return mayBeFull && !g.bypassesVotes() && !changesOnlySecrets
 }
 
 // WaitForTurn is the wait of a promotion or a start during world.Audit.AwaitsTurn.
@@ -90,6 +92,9 @@ func (g *Gate) waitForAuditRecords() *effect.Wait {
 	}
 	if g.in.Audit.AwaitsTurn {
 		return WaitForTurn()
+	}
+	if g.in.Audit.SizeUnknown {
+		return effect.WaitFor("the operator to read the size of the audit trail").Briefly()
 	}
 	return effect.WaitFor("capacity for its audit record. %s", g.in.Audit.WhyFull).By(v1alpha2.ActorPlatformTeam, "doctor")
 }

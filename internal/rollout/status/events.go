@@ -82,6 +82,7 @@ const maxWarnings = 8
 // collectWarnings lists the warnings of all stages in the status, and sends an event for each new one.
 func (r *report) collectWarnings() {
 	waits := slices.Concat(
+		r.out.Waits,
 		r.Verification.Output().Waits,
 		r.Faults.Waits,
 		r.Traffic.Output().Waits,

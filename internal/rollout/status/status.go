@@ -151,9 +151,10 @@ func (r *report) fillSummary() {
 	if !r.Gate.IsRolledBack() {
 		status.MissingApprovals = text.Clip(gate.MissingApprovalsPhrase(r.Gate.Verdict), 256)
 	}
+	status.Conditions = slices.Clone(before.Conditions)
+	r.reportAuditPressure()
 	status.Review, status.SummaryInputs = r.review()
 	status.ToRollBack = r.rollbackCommand()
-	status.Conditions = slices.Clone(before.Conditions)
 	r.setConditions()
 }
 

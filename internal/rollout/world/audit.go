@@ -5,8 +5,7 @@ package world
 
 // Audit is what this process knows about the records for auditors.
 type Audit struct {
-	// WhyFull says why the cluster has no capacity for more AuditRecords, or is empty.
-	WhyFull string
+	Capacity
 	// Stored has the IDs of the latest records that this process has stored for the Release.
 	Stored []string
 	// HasBacklog is true until the operator has stored all of status.unrecorded. Failure is its last error.
@@ -18,4 +17,12 @@ type Audit struct {
 	AwaitsTurn bool
 	// UnrecordedEpoch is the epoch of a promotion in progress whose record this process has not stored, or 0.
 	UnrecordedEpoch int64
+}
+
+// Capacity says whether the cluster can hold more AuditRecords. The zero value means that it can.
+type Capacity struct {
+	// WhyFull says why promotions wait for capacity, and what to do. WhyNearlyFull announces that wait. At most one is set.
+	WhyFull, WhyNearlyFull string
+	// SizeUnknown is true until a new leader has read the sizes of the records.
+	SizeUnknown bool
 }
