@@ -106,12 +106,14 @@ func systemRules() []rule {
 			{what: "another key", who: "admin", on: "secrets/countersign-key", change: set("data", map[string]any{"key": "eQ=="})},
 			{what: "a key deleted", who: "webhook", on: "secrets/countersign-key"},
 			{what: "a new Secret", who: "admin", create: secret},
+			{what: "another ConfigMap", who: "admin", on: "configmaps/countersign-policy-deletions", change: set("data", map[string]any{"a": "b"})},
 		},
 		admitted: []attempt{
 			{what: "an upgrade by an installer", who: "installer", on: "deployments/operator", change: image("v2")},
 			{what: "a Pod created by its controller", who: "controller", create: podText("made", "{app: made}", "ReplicaSet")},
 			{what: "another key by the operator", who: "operator", on: "secrets/countersign-key", change: set("data", map[string]any{"key": "eQ=="})},
 			{what: "a Pod deleted", who: "admin", on: "pods/operator-1"},
+			{what: "a confirmed export", who: "admin", on: "configmaps/countersign-audit-export", change: set("data", map[string]any{"last": "1"})},
 		},
 	}}
 }

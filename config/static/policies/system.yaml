@@ -52,8 +52,12 @@ spec:
   - name: keeps
     expression: >-
       request.userInfo.username == variables.operator && request.resource.resource in ['secrets', 'configmaps', 'namespaces']
+  # RBAC decides who confirms an export of the audit trail. This ConfigMap has no effect on the gate.
+  - name: confirmsExport
+    expression: >-
+      request.operation == 'UPDATE' && request.resource.resource == 'configmaps' && request.name == 'countersign-audit-export'
   validations:
-  - expression: variables.installs || variables.carries || variables.keeps
+  - expression: variables.installs || variables.carries || variables.keeps || variables.confirmsExport
     messageExpression: >-
       'You cannot ' + request.operation.lowerAscii() + ' ' + request.resource.resource + ' in namespace ' +
       'countersign-system, because it has the keys of the gate (signed in as ' + request.userInfo.username + '): ask a ' +
