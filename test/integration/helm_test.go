@@ -162,13 +162,17 @@ func TestHelm(t *testing.T) {
 		for _, o := range manifests(t, part) {
 			left := h.get(t, resourceOf(o), o.GetNamespace(), o.GetName())
 			own := o.GetKind() == "Namespace" // one is kept, and without controllers the other one stays Terminating
-			if left != nil && !own {
+			if o.GetName() == holdPolicy {
+				if left == nil {
+					t.Errorf("an uninstall deletes %s %s", o.GetKind(), o.GetName())
+				}
+			} else if left != nil && !own {
 				t.Errorf("an uninstall leaves %s %s", o.GetKind(), o.GetName())
 			}
 		}
 	}
 
-	// docs/getting-started/installation.md describes how to delete a Release without an operator.
+	// kubectl countersign leave deletes a Release this way if the operator is gone.
 	h.install(t,
 		object(t, "apiVersion: countersign.dev/v1alpha2\nkind: Release\nmetadata: {namespace: shop, name: other, finalizers: [countersign.dev/release]}\n"+
 			"spec: {replicas: 1, services: [{name: shop}], template: {spec: {containers: [{name: app, image: app}]}}}"),

@@ -590,6 +590,10 @@ func TestOrder(t *testing.T) {
 		switch kept := m.Head.Metadata != nil && m.Head.Metadata.Annotations["helm.sh/resource-policy"] == "keep"; {
 		case kind == "CustomResourceDefinition" && !kept:
 			t.Errorf("%s would be deleted with all Releases", m.Head.Metadata.Name)
+		case m.Head.Metadata != nil && m.Head.Metadata.Name == "leave-before-deploying.countersign.dev":
+			if !kept {
+				t.Errorf("without %s %s, an upgrade of a held application would deploy nothing", kind, m.Head.Metadata.Name)
+			}
 		case kind != "CustomResourceDefinition" && kept:
 			t.Errorf("%s %s would remain", kind, m.Head.Metadata.Name)
 		}
