@@ -31,3 +31,4 @@ resources:
 - config-stays-as-approved.yaml
 - no-unapproved-pods.yaml
 - uninstall-before-deleting-crd.yaml
+- leave-before-deploying.yaml

@@ -51,6 +51,7 @@ var edits = map[string][]edit{
       {{- end }}
 `, times: 1}),
 	"webhook/configuration.yaml":             {onlyWatchedNamespaces},
+	"policy/leave-before-deploying.yaml":     {keepHold},
 	"policy/votes-are-personal.yaml":         {acceptedLogins, namesOfPeople},
 	"policy/requests-name-their-sender.yaml": {acceptedLogins, namesOfPeople},
 	"manager/network.yaml": {{
@@ -112,6 +113,15 @@ var keep = edit{from: "  annotations:\n    controller-gen", to: `  annotations:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false,ServerSideApply=true
     argocd.argoproj.io/compare-options: IgnoreExtraneous
     controller-gen`, times: 1}
+
+// keepHold lets the policy for held workloads and its binding outlast an uninstallation. They keep Helm's ownership metadata, so
+// an installation with the same name and namespace adopts them.
+var keepHold = edit{from: "\n  name: leave-before-deploying.countersign.dev\n", to: `
+  name: leave-before-deploying.countersign.dev
+  annotations:
+    helm.sh/resource-policy: keep
+    argocd.argoproj.io/sync-options: Delete=false
+`, times: 2}
 
 // onlyWatchedNamespaces keeps the API server from sending the Secrets and workloads of other namespaces to the webhook.
 var onlyWatchedNamespaces = edit{from: governedSelector, to: governedSelector + `    {{- with .Values.watchNamespaces }}
