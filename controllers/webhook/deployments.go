@@ -163,7 +163,7 @@ func formerReleaseOf(annotations map[string]string, isPaused bool) string {
 // leftPausedWarning is for a user who changes an object whose Release has been deleted.
 func leftPausedWarning(ref v1alpha2.ConfigRef, release client.ObjectKey) string {
 	return fmt.Sprintf("This starts nothing, because %s %s has been stopped since the deletion of Release %s. "+
-		"Create that Release again. To run without it, a countersign-release-owner then runs: kubectl countersign leave %[3]s -n %s",
+		"Create that Release again. To run without it, a countersign-release-owner runs: kubectl countersign leave %[3]s -n %s",
 		ref.Kind, ref.Name, release.Name, release.Namespace)
 }
 

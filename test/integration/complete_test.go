@@ -36,6 +36,7 @@ var stages = []struct {
 	{"others", othersStage, othersRules},
 	{"parts", partGuardStage, partGuardRules},
 	{"writes", writesStage, writesRules},
+	{"hold", holdStage, holdRules},
 }
 
 // expression is a validation of a policy in config/policy.

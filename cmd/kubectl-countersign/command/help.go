@@ -53,6 +53,7 @@ var examples = []example{
 	{"Print the logs of one workload", "logs shop --workload shop-api"},
 	{"See why the candidate crashes", "logs shop --candidate --previous"},
 	{"Return to plain Deployments, without losing a request", "leave shop"},
+	{"Return all applications of the cluster, before you uninstall Countersign", "leave -A"},
 	{"Stop the candidate, and keep the active version", "abort shop"},
 	{"Test the candidate again, after a database was down", "retry shop"},
 	{"Stop promotions of Release shop", "pause shop"},

@@ -10,7 +10,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	appsv1 "k8s.io/api/apps/v1"
@@ -18,7 +17,6 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	policyv1 "k8s.io/api/policy/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/types"
@@ -28,8 +26,9 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/countersign/countersign/api/v1alpha2"
-	"github.com/countersign/countersign/internal/text/wording"
 	"github.com/countersign/countersign/internal/workload/budget"
+	"github.com/countersign/countersign/internal/workload/mirror"
+	"github.com/countersign/countersign/internal/workload/servicespec"
 )
 
 // endpointsFollowIn is how long proxies get to learn the team's own Pods, before the Pods of the operator end.
@@ -40,100 +39,214 @@ const runsAsAnnotation = "countersign.dev/runs-as"
 
 // Leave deletes a Release, and lets the team's own Deployments and CronJobs run again. It calls report before each step that
 // takes time. The objects show how far it got, so a second call continues after an interruption.
-func (s *Session) Leave(ctx context.Context, name string, report func(step string)) error {
-	if err := s.deleteAndEndProtection(ctx, name, report); err != nil {
+//
+// Who ends the protection depends on what is left:
+//
+//	Countersign    Release          the protection ends
+//	installed      exists           by the operator, which records the user's name
+//	installed      was deleted      the same way, after the plugin has created the Release again
+//	uninstalled    exists or not    by the plugin, because no admission policy guards the objects
+func (s *Session) Leave(ctx context.Context, departure *Departure, report func(step string)) error {
+	name := departure.Name
+	if departure.isGuarded {
+		if err := s.deleteAndEndProtection(ctx, departure, report); err != nil {
+			return err
+		}
+	} else if err := s.markOwnWorkloads(ctx, departure.app, departure.Release, withoutLabelOfRelease); err != nil {
 		return err
 	}
-	app, err := s.readLeavingApplication(ctx, name)
+	app, err := s.readLeavingApplication(ctx, name, nil)
 	if err != nil {
 		return err
 	}
-	steps := []func(context.Context, *leavingApplication, func(string)) error{
+	if departure.isGuarded && slices.ContainsFunc(app.ofOperator, isProtected) {
+		return fmt.Errorf("Release %s is deleted, but its workloads are still protected\n"+
+			"Create the Release from your manifest, and repeat this command", name)
+	}
+
+	steps := []leavingStep{
+		s.returnServicesOfAdoptedPods,
 		s.stopExclusiveDeployments,
 		s.resumeDeployments,
+		s.stopDeploymentsWithoutTraffic,
 		s.returnServices,
 		s.returnBudgets,
 		s.endOperatorsWorkloads,
 		s.resumeCronJobs,
-		s.removeMarks,
 	}
-	for _, step := range steps {
+	if !app.hasOwnWorkloads() {
+		steps = []leavingStep{s.handOverOperatorsWorkloads, s.returnBudgets}
+	}
+	if !departure.isGuarded {
+		app.undeletedRelease = departure.Release
+		steps = append(steps, s.deleteLeftovers, s.deleteReleaseWithoutOperator)
+	}
+	for _, step := range append(steps, s.removeMarks) {
 		if err := step(ctx, app, report); err != nil {
 			return fmt.Errorf("%w\nThe application still serves. To continue: kubectl countersign leave %s -n %s", err, name, s.Namespace)
 		}
 	}
+	if departure.isReleaseHidden {
+		report(fmt.Sprintf("You are not allowed to read Releases. If Release %s still exists, an administrator deletes it with: "+
+			"kubectl countersign leave %[1]s -n %s", name, s.Namespace))
+	}
 	return nil
 }
 
-// leavingApplication has the objects of a deleted Release.
+type leavingStep func(ctx context.Context, app *leavingApplication, report func(string)) error
+
+// leavingApplication has the objects of a Release.
 type leavingApplication struct {
 	// ownDeployments and ownCronJobs are those that the team wrote.
 	ownDeployments []*appsv1.Deployment
 	ownCronJobs    []*batchv1.CronJob
 	// ofOperator are the Deployments and CronJobs that run in their place.
 	ofOperator []client.Object
-	// services select the operator's Pods.
-	services []*corev1.Service
-	// release is the name that the Release had.
+	// services are the team's Services that the operator has routed. generatedServices are its own preview and revision Services.
+	services, generatedServices []*corev1.Service
+	// release is the name of the Release.
 	release string
+	// undeletedRelease is the Release if no operator is left to remove its finalizer, or nil.
+	undeletedRelease *v1alpha2.Release
 }
 
-// deleteAndEndProtection returns immediately if the Release is gone already.
-func (s *Session) deleteAndEndProtection(ctx context.Context, name string, report func(string)) error {
-	rel := &v1alpha2.Release{}
-	if err := s.Client.Get(ctx, s.Key(name), rel); err != nil {
-		return client.IgnoreNotFound(err)
-	}
-	if err := whyNotLeave(rel); err != nil {
-		return err
-	}
+// hasOwnWorkloads is false for a Release with spec.template.
+func (app *leavingApplication) hasOwnWorkloads() bool { return len(app.ownWorkloads()) > 0 }
 
-	// Nothing may change unless the user can finish. The annotation needs the same right as the deletion.
-	if err := s.Request(ctx, rel, v1alpha2.LeaveAnnotation, "true"); err != nil {
-		return err
+func (app *leavingApplication) ownWorkloads() (all []client.Object) {
+	for _, deployment := range app.ownDeployments {
+		all = append(all, deployment)
 	}
-	for _, ref := range rel.References() {
-		var object client.Object = &appsv1.Deployment{}
-		marks := map[string]any{v1alpha2.PausedByAnnotation: name}
-		if ref.Kind == v1alpha2.CronJobKind {
-			object = &batchv1.CronJob{}
-			marks[runsAsAnnotation] = v1alpha2.Slot{Kind: ref.Kind, Workload: ref.Name}.ObjectName()
-		}
-		object.SetNamespace(s.Namespace)
-		object.SetName(ref.Source)
-		changes := annotationsPatch(marks)
-		if ref.Replicas != nil {
-			changes["spec"] = map[string]any{"replicas": *ref.Replicas}
-		}
-		err := s.mergePatch(ctx, object, changes)
-		isAbsent := ref.Optional && apierrors.IsNotFound(err)
-		if err != nil && !isAbsent {
-			return s.Explain(err, "patch", ref.Resource())
-		}
+	for _, cronJob := range app.ownCronJobs {
+		all = append(all, cronJob)
 	}
-
-	report("Deleting Release " + name + ". Its Pods keep serving.")
-	return s.deleteAndWait(ctx, rel)
+	return all
 }
 
-// whyNotLeave blocks leaving if the team's objects would run something else than the active revision.
-func whyNotLeave(rel *v1alpha2.Release) error {
-	hasOwnTemplate := len(rel.References()) < len(rel.Workloads())
-	status := &rel.Status
-	switch {
-	case rel.DeletionTimestamp != nil:
-		return nil
-	case hasOwnTemplate:
-		return fmt.Errorf("Release %s has no Deployment that could take over, because it has spec.template\n"+
-			"Move that template into a Deployment, list it in spec.workloads, and get that approved first", rel.Name)
-	case status.Active != nil && !meta.IsStatusConditionTrue(status.Conditions, v1alpha2.ConditionReleased):
-		return fmt.Errorf("the objects of Release %s differ from the version that serves, so leaving would start them without approval\n"+
-			"Get them approved, or apply the active version again: %s", rel.Name, wording.PluginCommand(rel, "status"))
+func (app *leavingApplication) operatorsDeployments() (all []*appsv1.Deployment) {
+	for _, object := range app.ofOperator {
+		if deployment, ok := object.(*appsv1.Deployment); ok {
+			all = append(all, deployment)
+		}
+	}
+	return all
+}
+
+// getsTraffic reports whether a Service other than a preview selects the Pods of a Deployment.
+func (app *leavingApplication) getsTraffic(deployment *appsv1.Deployment) bool {
+	return slices.ContainsFunc(app.services, func(svc *corev1.Service) bool {
+		return svc.Labels[v1alpha2.RoleLabel] != v1alpha2.RolePreview && selectsPodsOf(svc.Spec.Selector, deployment)
+	})
+}
+
+func selectsPodsOf(selector map[string]string, deployment *appsv1.Deployment) bool {
+	return len(selector) > 0 && labels.SelectorFromSet(selector).Matches(labels.Set(deployment.Spec.Template.Labels))
+}
+
+// replicasToKeep returns the size of the workload that runs in the place of a Deployment, or nil unless that is larger. A deleted
+// Release may have overridden the replicas, and people may have scaled what it left.
+func (app *leavingApplication) replicasToKeep(own *appsv1.Deployment) *int32 {
+	for _, running := range app.operatorsDeployments() {
+		podLabels := running.Spec.Template.Labels
+		replacesOwn := cmp.Or(podLabels[v1alpha2.InPlaceLabel], podLabels[v1alpha2.WorkloadLabel]) == own.Name
+		if replacesOwn && ptr.Deref(running.Spec.Replicas, 1) > ptr.Deref(own.Spec.Replicas, 1) {
+			return running.Spec.Replicas
+		}
 	}
 	return nil
 }
 
-func (s *Session) readLeavingApplication(ctx context.Context, name string) (*leavingApplication, error) {
+func isProtected(object client.Object) bool {
+	return object.GetLabels()[v1alpha2.ReleaseLabel] != "" && object.GetDeletionTimestamp() == nil
+}
+
+// holderOf returns the name of the Release because of which a team's Deployment or CronJob starts no Pods, or an empty string.
+func holderOf(object client.Object) string {
+	return cmp.Or(object.GetLabels()[v1alpha2.TemplateOfLabel], object.GetAnnotations()[v1alpha2.PausedByAnnotation])
+}
+
+// referenceTo returns the entry of spec.workloads that names an object, or nil. rel can be nil.
+func referenceTo(rel *v1alpha2.Release, object client.Object) *v1alpha2.WorkloadSpec {
+	if rel == nil {
+		return nil
+	}
+	_, isCronJob := object.(*batchv1.CronJob)
+	for _, ref := range rel.References() {
+		if ref.Source == object.GetName() && isCronJob == (ref.Kind == v1alpha2.CronJobKind) {
+			return &ref
+		}
+	}
+	return nil
+}
+
+// deleteAndEndProtection lets the operator end the protection.
+func (s *Session) deleteAndEndProtection(ctx context.Context, departure *Departure, report func(string)) error {
+	rel := departure.Release
+	if rel == nil {
+		rel = departure.standIn
+		report("Creating Release " + rel.Name + " again, so that the operator can end its protection.")
+		if err := s.createStandIn(ctx, rel); err != nil {
+			return err
+		}
+	} else {
+		// The user may have taken long to confirm, and other Releases may have left first.
+		rel = &v1alpha2.Release{}
+		if err := s.Client.Get(ctx, s.Key(departure.Name), rel); err != nil {
+			return s.Explain(err, "get", "releases")
+		}
+		if err := whyNotLeave(rel); err != nil {
+			return err
+		}
+	}
+
+	if err := s.Request(ctx, rel, v1alpha2.LeaveAnnotation, "true"); err != nil {
+		return errors.Join(err, s.deleteStandIn(ctx, departure.standIn))
+	}
+	if err := s.markOwnWorkloads(ctx, departure.app, rel, nil); err != nil {
+		return err
+	}
+	report("Deleting Release " + rel.Name + ". Its Pods keep serving.")
+	return s.deleteAndWait(ctx, rel)
+}
+
+// withoutLabelOfRelease are the labels of a merge patch that does what the operator does for a deleted Release.
+var withoutLabelOfRelease = map[string]any{v1alpha2.TemplateOfLabel: nil}
+
+// markOwnWorkloads stores in the team's objects what the later steps need to know about the Release. rel and newLabels can be nil.
+func (s *Session) markOwnWorkloads(ctx context.Context, app *leavingApplication, rel *v1alpha2.Release, newLabels map[string]any) error {
+	for _, object := range app.ownWorkloads() {
+		marks := map[string]any{v1alpha2.PausedByAnnotation: app.release}
+		metadata := map[string]any{"annotations": marks}
+		if newLabels != nil {
+			metadata["labels"] = newLabels
+		}
+		changes := map[string]any{"metadata": metadata}
+
+		ref := referenceTo(rel, object)
+		resource := "cronjobs"
+		if deployment, ok := object.(*appsv1.Deployment); ok {
+			resource = "deployments"
+			var replicas *int32
+			if ref != nil {
+				replicas = ref.Replicas
+			} else if rel == nil && deployment.Spec.Paused {
+				replicas = app.replicasToKeep(deployment)
+			}
+			if replicas != nil {
+				changes["spec"] = map[string]any{"replicas": *replicas}
+			}
+		} else if ref != nil {
+			marks[runsAsAnnotation] = v1alpha2.Slot{Kind: ref.Kind, Workload: ref.Name}.ObjectName()
+		}
+		if err := s.mergePatch(ctx, object.DeepCopyObject().(client.Object), changes); err != nil {
+			return s.Explain(err, "patch", resource)
+		}
+	}
+	return nil
+}
+
+// readLeavingApplication finds the objects by their labels and annotations, and by the spec of rel, which can be nil.
+func (s *Session) readLeavingApplication(ctx context.Context, name string, rel *v1alpha2.Release) (*leavingApplication, error) {
 	var deployments appsv1.DeploymentList
 	var cronJobs batchv1.CronJobList
 	var services corev1.ServiceList
@@ -143,18 +256,24 @@ func (s *Session) readLeavingApplication(ctx context.Context, name string) (*lea
 		}
 	}
 
+	isOwn := func(object client.Object) bool {
+		if holder := holderOf(object); holder != "" {
+			return holder == name
+		}
+		return referenceTo(rel, object) != nil
+	}
 	app := &leavingApplication{release: name}
 	for i := range deployments.Items {
 		deployment := &deployments.Items[i]
 		if deployment.Spec.Template.Labels[v1alpha2.ReleaseLabel] == name {
 			app.ofOperator = append(app.ofOperator, deployment)
-		} else if deployment.Annotations[v1alpha2.PausedByAnnotation] == name {
+		} else if isOwn(deployment) {
 			app.ownDeployments = append(app.ownDeployments, deployment)
 		}
 	}
 	copies := sets.New[string]()
 	for i := range cronJobs.Items {
-		if cronJob := &cronJobs.Items[i]; cronJob.Annotations[v1alpha2.PausedByAnnotation] == name {
+		if cronJob := &cronJobs.Items[i]; isOwn(cronJob) {
 			app.ownCronJobs = append(app.ownCronJobs, cronJob)
 			copies.Insert(cronJob.Annotations[runsAsAnnotation])
 		}
@@ -166,29 +285,23 @@ func (s *Session) readLeavingApplication(ctx context.Context, name string) (*lea
 	}
 	for i := range services.Items {
 		svc := &services.Items[i]
-		// Kubernetes deletes a revision Service after the operator's Deployments.
-		if svc.Spec.Selector[v1alpha2.ReleaseLabel] == name && svc.Labels[v1alpha2.RoleLabel] != v1alpha2.RoleRevision {
+		role := svc.Labels[v1alpha2.RoleLabel]
+		isGeneratedPreview := role == v1alpha2.RolePreview && !metav1.HasAnnotation(svc.ObjectMeta, v1alpha2.SelectorAnnotation)
+		switch {
+		case svc.Spec.Selector[v1alpha2.ReleaseLabel] != name && svc.Labels[v1alpha2.ReleaseLabel] != name:
+		case isGeneratedPreview || role == v1alpha2.RoleRevision:
+			app.generatedServices = append(app.generatedServices, svc)
+		default:
 			app.services = append(app.services, svc)
 		}
-	}
-
-	isProtected := func(object client.Object) bool {
-		return object.GetLabels()[v1alpha2.ReleaseLabel] != "" && object.GetDeletionTimestamp() == nil
-	}
-	switch {
-	case slices.ContainsFunc(app.ofOperator, isProtected):
-		return nil, fmt.Errorf("Release %s was deleted without ending its protection\n"+
-			"Create the Release again, and repeat this command", name)
-	case len(app.ownDeployments)+len(app.ownCronJobs) == 0:
-		return nil, fmt.Errorf("namespace %s has no Release %s, and no Deployment or CronJob that it has paused", s.Namespace, name)
 	}
 	return app, nil
 }
 
 // stopExclusiveDeployments deletes the Deployments with the strategy Recreate, which must not run beside the team's own Pods.
 func (s *Session) stopExclusiveDeployments(ctx context.Context, app *leavingApplication, report func(string)) error {
-	for _, object := range app.ofOperator {
-		if deployment, ok := object.(*appsv1.Deployment); ok && deployment.Spec.Strategy.Type == appsv1.RecreateDeploymentStrategyType {
+	for _, deployment := range app.operatorsDeployments() {
+		if deployment.Spec.Strategy.Type == appsv1.RecreateDeploymentStrategyType {
 			report("Stopping Deployment " + deployment.Name + ", because its strategy is Recreate.")
 			if err := s.deleteAndWait(ctx, deployment, client.PropagationPolicy(metav1.DeletePropagationForeground)); err != nil {
 				return err
@@ -234,29 +347,54 @@ func hasRolledOut(deployment *appsv1.Deployment) (bool, error) {
 	return status.UpdatedReplicas == wanted && status.Replicas == wanted && status.AvailableReplicas == wanted, nil
 }
 
-// returnServices removes the operator's labels from the selectors. The Services then select the team's Pods and the active Pods.
-func (s *Session) returnServices(ctx context.Context, app *leavingApplication, report func(string)) error {
+// stopDeploymentsWithoutTraffic keeps returnServices from giving traffic to other Pods of the operator, such as those of a candidate.
+func (s *Session) stopDeploymentsWithoutTraffic(ctx context.Context, app *leavingApplication, report func(string)) error {
+	for _, deployment := range app.operatorsDeployments() {
+		wouldSelect := func(svc *corev1.Service) bool { return selectsPodsOf(servicespec.Selector(svc), deployment) }
+		if app.getsTraffic(deployment) || !slices.ContainsFunc(app.services, wouldSelect) {
+			continue
+		}
+		report("Stopping Deployment " + deployment.Name + ", which gets no traffic.")
+		if err := s.deleteAndWait(ctx, deployment, client.PropagationPolicy(metav1.DeletePropagationForeground)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// checkSelectors returns an error if a Service that reaches the operator's Pods would reach none of the team's.
+func (app *leavingApplication) checkSelectors() error {
 	for _, svc := range app.services {
-		selector := map[string]any{}
-		written := labels.Set{}
-		for key, value := range svc.Spec.Selector {
-			if strings.HasPrefix(key, v1alpha2.GroupVersion.Group+"/") {
-				selector[key] = nil
-			} else {
-				written[key] = value
-			}
-		}
-		isSelected := func(own *appsv1.Deployment) bool {
-			return written.AsSelector().Matches(labels.Set(own.Spec.Template.Labels))
-		}
-		hasWorkload := svc.Spec.Selector[v1alpha2.ColorLabel] != v1alpha2.ColorNone
-		losesPods := hasWorkload && !slices.ContainsFunc(app.ownDeployments, isSelected)
-		if len(written) == 0 || losesPods {
+		hasWorkload := svc.Spec.Selector[v1alpha2.ReleaseLabel] != "" && !servicespec.SelectsNothing(svc.Spec.Selector)
+		isSelected := func(own *appsv1.Deployment) bool { return selectsPodsOf(servicespec.Selector(svc), own) }
+		isPreview := svc.Labels[v1alpha2.RoleLabel] == v1alpha2.RolePreview
+		if hasWorkload && !isPreview && !slices.ContainsFunc(app.ownDeployments, isSelected) {
 			return fmt.Errorf("without the labels of Countersign, Service %s would select none of your Pods: "+
 				"add their labels to its selector", svc.Name)
 		}
+	}
+	return nil
+}
+
+// returnServices gives the Services the selectors and ports of their manifests. They then select the team's Pods and the active Pods.
+func (s *Session) returnServices(ctx context.Context, app *leavingApplication, report func(string)) error {
+	if err := app.checkSelectors(); err != nil {
+		return err
+	}
+	for _, svc := range app.services {
+		selector := map[string]any{}
+		for key := range svc.Spec.Selector {
+			selector[key] = nil
+		}
+		for key, value := range servicespec.Selector(svc) {
+			selector[key] = value
+		}
+		spec := map[string]any{"selector": selector}
+		if ports := servicespec.WaitingPorts(svc); ports != nil {
+			spec["ports"] = ports.WithDefaults()
+		}
 		report("Giving Service " + svc.Name + " its own selector.")
-		if err := s.mergePatch(ctx, svc, map[string]any{"spec": map[string]any{"selector": selector}}); err != nil {
+		if err := s.mergePatch(ctx, svc, map[string]any{"metadata": withoutOperatorsMetadata(svc), "spec": spec}); err != nil {
 			return s.Explain(err, "patch", "services")
 		}
 	}
@@ -280,7 +418,12 @@ func (s *Session) returnBudgets(ctx context.Context, app *leavingApplication, _ 
 		if !metav1.HasAnnotation(narrowed.ObjectMeta, key) {
 			continue
 		}
-		if err := s.mergePatch(ctx, narrowed, annotationsPatch(map[string]any{key: nil})); err != nil {
+		changes := annotationsPatch(map[string]any{key: nil})
+		delete(narrowed.Annotations, key)
+		if selector := budget.Selector(narrowed); selector != nil { // the webhook does the same, unless it is uninstalled
+			changes["spec"] = map[string]any{"selector": map[string]any{"matchExpressions": selector.MatchExpressions}}
+		}
+		if err := s.mergePatch(ctx, narrowed, changes); err != nil {
 			return s.Explain(err, "patch", "poddisruptionbudgets")
 		}
 	}
@@ -352,13 +495,13 @@ func (s *Session) resumeCronJobs(ctx context.Context, app *leavingApplication, r
 }
 
 func (s *Session) removeMarks(ctx context.Context, app *leavingApplication, _ func(string)) error {
-	noMarks := annotationsPatch(map[string]any{v1alpha2.PausedByAnnotation: nil, runsAsAnnotation: nil})
+	noMarks := annotationsPatch(map[string]any{
+		v1alpha2.PausedByAnnotation: nil, runsAsAnnotation: nil,
+		v1alpha2.ScheduledAnnotation: nil, v1alpha2.SuspendedAtAnnotation: nil, mirror.Annotation: nil,
+	})
 	var all []error
-	for _, deployment := range app.ownDeployments {
-		all = append(all, s.mergePatch(ctx, deployment, noMarks))
-	}
-	for _, cronJob := range app.ownCronJobs {
-		all = append(all, s.mergePatch(ctx, cronJob, noMarks))
+	for _, object := range app.ownWorkloads() {
+		all = append(all, s.mergePatch(ctx, object, noMarks))
 	}
 	return errors.Join(all...)
 }
@@ -372,7 +515,11 @@ func (s *Session) mergePatch(ctx context.Context, object client.Object, changes 
 	if err != nil {
 		return err
 	}
-	return s.Client.Patch(ctx, object, client.RawPatch(types.MergePatchType, data))
+	var options []client.PatchOption
+	if ctx.Value(dryRunKey{}) != nil {
+		options = append(options, client.DryRunAll)
+	}
+	return s.Client.Patch(ctx, object, client.RawPatch(types.MergePatchType, data), options...)
 }
 
 func (s *Session) deleteAndWait(ctx context.Context, object client.Object, options ...client.DeleteOption) error {

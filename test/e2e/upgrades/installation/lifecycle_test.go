@@ -195,6 +195,7 @@ func expectHistory(t *testing.T, app *framework.App, want ...string) {
 func removeCompletely(t *testing.T, cluster *framework.Cluster) {
 	cluster.Kubectl(t, framework.Admin, "delete", "releases", "--all", "--all-namespaces", "--wait", "--timeout=60s")
 	uninstall(t, cluster)
+	cluster.Kubectl(t, framework.Admin, "delete", keptKinds, keptPolicy)
 	cluster.Kubectl(t, framework.Admin, "delete", "-f", "config/crd/bases")
 	cluster.Kubectl(t, framework.Admin, "delete", "namespace", framework.SystemNamespace, "--timeout=120s")
 
