@@ -4,6 +4,7 @@
 package main
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -13,6 +14,10 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	appsv1 "k8s.io/api/apps/v1"
+	"k8s.io/apimachinery/pkg/types"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/countersign/countersign/api/v1alpha2"
 )
@@ -62,7 +67,23 @@ func TestEachCommandThatMovesTrafficAsks(t *testing.T) {
 		})
 	}
 	sitAt(t, "waiting", nil).wants(t, strings.NewReader("\n"), "approve shop --yes", false, "[y/N]")
-	sitAt(t, "waiting", nil).wants(t, strings.NewReader("\n"), "leave shop", false, "from v1 to", "(v2)")
+	sitAt(t, "waiting", nil).wants(t, strings.NewReader("\n"), "leave shop", false, "Its active Pods keep serving", "[y/N]")
+
+	withDeployment := sitAt(t, "waiting", nil)
+	own := &appsv1.Deployment{}
+	own.Namespace = "shop"
+	own.Name = "shop"
+	own.Annotations = map[string]string{v1alpha2.PausedByAnnotation: "shop"}
+	own.Spec.Template.Labels = map[string]string{"app": "shop"}
+	service := &corev1.Service{}
+	service.Namespace = "shop"
+	service.Name = "shop"
+	selectsOwn := client.RawPatch(types.MergePatchType, []byte(`{"spec":{"selector":{"app":"shop"}}}`))
+	err := errors.Join(withDeployment.client.Create(t.Context(), own), withDeployment.client.Patch(t.Context(), service, selectsOwn))
+	if err != nil {
+		t.Fatal(err)
+	}
+	withDeployment.wants(t, strings.NewReader("\n"), "leave shop", false, "from v1 to", "(v2)")
 }
 
 func TestTheLastApproverSeesARejection(t *testing.T) {
