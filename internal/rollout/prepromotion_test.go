@@ -185,18 +185,13 @@ func TestStepsSurviveACrash(t *testing.T) {
 
 func TestStepsThatFail(t *testing.T) {
 	scenarios(t, map[string]func(*testing.T){
-		"a failure halts the candidate, and only the status has the logs": func(t *testing.T) {
+		"a failure halts the candidate, and the status has the command for the logs": func(t *testing.T) {
 			w := migrating(t)
 			job := w.runningStep()
-			job.Done, job.Trouble, job.Logs = true, "its container step ended with exit code 1", "password hunter2 is wrong"
+			job.Done, job.Trouble = true, "its container step exited with code 1 (kubectl logs migrate-x -n prod -c step)"
 			w.step()
-			for _, n := range w.last.Events {
-				if strings.Contains(n.Message+w.rel.Status.WaitingFor, "hunter2") {
-					t.Errorf("the event %s has the logs", n.Reason)
-				}
-			}
 			w.pass(3 * time.Hour)
-			w.wantsStalled(v1alpha2.ReasonJobFailed, "Its last log lines: password hunter2 is wrong")
+			w.wantsStalled(v1alpha2.ReasonJobFailed, "exited with code 1 (kubectl logs migrate-x -n prod -c step)")
 			w.wantsNotice(effect.EventJobFailed)
 			w.wantsSteps("migrate=Failed", 1)
 			w.wantsTraffic(blue)

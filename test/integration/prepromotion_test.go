@@ -86,7 +86,7 @@ func TestSteps(t *testing.T) {
 		}
 		return c.Digest
 	}
-	const failure = `{"status":{"phase":"Failed","containerStatuses":[{"name":"step","image":"x","imageID":"","ready":false,"restartCount":0,
+	const failure = `{"status":{"phase":"Failed","conditions":null,"containerStatuses":[{"name":"step","image":"x","imageID":"","ready":false,"restartCount":0,
 		"state":{"terminated":{"exitCode":3,"message":"adding a column\nit exists already\n"}}}]}}`
 
 	t.Run("a step runs after the approval, and people cannot forge its result", func(t *testing.T) {
@@ -122,13 +122,17 @@ func TestSteps(t *testing.T) {
 			t.Errorf("there are %d Jobs, and the stored revision has the steps %v", len(s.jobs(t)), prePromotionJobs)
 		}
 	})
-	t.Run("a failed step halts the candidate with its logs", func(t *testing.T) {
+	t.Run("a failed step halts the candidate with the command for its logs", func(t *testing.T) {
 		s.Apply(t, "dev", s.manifest(t, "v2", steps))
 		pod := s.podOfStep(t, s.awaitStep(t, approve(t), "migrate", v1alpha2.JobRunning))
 		if _, err := collector.resource("pods", s.Namespace).Patch(framework.Context(), pod.GetName(), types.MergePatchType, []byte(failure), metav1.PatchOptions{}, "status"); err != nil {
 			t.Fatal(err)
 		}
-		s.Annotate(t, "dev", v1alpha2.RetryAnnotation, halted(t, "Its last log lines: adding a column | it exists already"))
+		digest := halted(t, "(kubectl logs "+pod.GetName()+" -n "+s.Namespace+" -c step)")
+		if status := string(raw(t, s.Release(t).Status)); strings.Contains(status, "adding a column") {
+			t.Errorf("the status has log lines: %s", status)
+		}
+		s.Annotate(t, "dev", v1alpha2.RetryAnnotation, digest)
 	})
 	t.Run("after a retry, a Job that disappears has an unknown result", func(t *testing.T) {
 		prePromotionJob := s.awaitStep(t, approve(t), "migrate", v1alpha2.JobRunning)

@@ -128,7 +128,7 @@ func TestJobOfAStep(t *testing.T) {
 	if !*j.Spec.Suspend || j.Spec.PodFailurePolicy != nil || *pod.ActiveDeadlineSeconds != 300 || *j.Spec.ActiveDeadlineSeconds <= 330 {
 		t.Errorf("it is %+v", j.Spec)
 	}
-	if k := pod.Containers[0]; k.Image != "test:1@sha256:0" || k.TerminationMessagePolicy != corev1.TerminationMessageFallbackToLogsOnError {
+	if k := pod.Containers[0]; k.Image != "test:1@sha256:0" || k.TerminationMessagePolicy != "" {
 		t.Errorf("its container is %+v", k)
 	}
 }

@@ -41,14 +41,14 @@ var faultCases = map[string]faultCase{
 		status: "lastState: {terminated: {exitCode: 137, reason: OOMKilled}}",
 		cause:  "Container app of Pod web exited with code 137 (OOMKilled)", trouble: "app was OOMKilled",
 	},
-	"crash": {status: exitedWithOne, cause: "exited with code 1", details: "FallbackToLogsOnError", trouble: "exited with code 1"},
+	"crash": {status: exitedWithOne, cause: "exited with code 1", trouble: "exited with code 1"},
 	"crash without logs": {
 		container: "terminationMessagePolicy: FallbackToLogsOnError", status: exitedWithOne, cause: "exited with code 1", trouble: "exited with code 1",
 	},
 	"crash with a message": {
 		status: "lastState: {terminated: {exitCode: 2, message: panic}}", cause: "exited with code 2", details: "message: panic", trouble: "panic",
 	},
-	"recovery": {status: "ready: true, " + startedLater + exitedWithOne, cause: "exited with code 1", details: "Fallback", isOver: true},
+	"recovery": {status: "ready: true, " + startedLater + exitedWithOne, cause: "exited with code 1", isOver: true},
 	"liveness probe": {
 		container: "livenessProbe: {}", status: "lastState: {terminated: {exitCode: 143}}",
 		cause: "exited with code 143", details: "liveness probe", trouble: "exited with code 143",
@@ -63,7 +63,7 @@ var faultCases = map[string]faultCase{
 		status: startedLater + "lastState: {terminated: {exitCode: 255, reason: Unknown}}", trouble: "exited with code 255", startSecond: 40,
 	},
 	"lost node":      {isLost: true, status: "ready: true, " + startedEarlier + exitedWithOne, trouble: "node-2"},
-	"init crashes":   {isInit: true, status: exitedWithOne, cause: "exited with code 1", details: "Fallback", trouble: "exited with code 1"},
+	"init crashes":   {isInit: true, status: exitedWithOne, cause: "exited with code 1", trouble: "exited with code 1"},
 	"init runs":      {isInit: true, status: startedLater, startSecond: 40},
 	"init completed": {isInit: true, status: "ready: true, state: {terminated: {exitCode: 0}}, " + exitedWithOne},
 }

@@ -157,6 +157,9 @@ func isRolledBack(r *v1alpha2.Release) bool { return r.Status.RolledBack != nil 
 func expectCause(t *testing.T, status, pattern string) {
 	t.Helper()
 	t.Logf("cause: %s", status)
+	if regexp.MustCompile("message without a customer").MatchString(status) {
+		t.Error("the status has a line of the worker's log")
+	}
 	if !regexp.MustCompile(pattern).MatchString(status) {
 		t.Errorf("the status does not name the cause; want a match for %q", pattern)
 	}

@@ -34,7 +34,7 @@ var cases = []subtest{
 	newCase("liveness-restarts", rollsBack(45, livenessFailed),
 		incident{setup: setup{replicas: 1, pod: useOnlyLivenessProbe}, traits: "hang"}),
 	newCase("failed-probe", rollsBack(90, probeFailed), incident{setup: setup{replicas: 1}, traits: "unready"}),
-	newCase("log-survives-rollback", rollsBack(100, workerCrashed+".*message without a customer"),
+	newCase("log-stays-out-of-the-status", rollsBack(100, workerCrashed),
 		incident{setup: setup{replicas: 1, worker: true, pod: reportLogs}, traits: "worker"}),
 	newCase("latency-detects-slow", rollsBack(300, "Check latency failed"),
 		incident{setup: setup{replicas: 1, spec: withMetricChecks}, traits: "slow"}),

@@ -52,7 +52,7 @@ var badVersions = []row{
 	{"sidecar", "its proxy sidecar keeps crashing", incident{setup: setup{sidecar: true}, traits: "sidecar"},
 		rollsBack(120, sidecarCrashed), rollsBack(100, sidecarCrashed+orCheckFailed)},
 	{"worker", "its worker keeps crashing", incident{setup: setup{worker: true}, traits: "worker"},
-		rollsBack(100, workerCrashed+".*FallbackToLogsOnError"), rollsBack(100, workerCrashed)},
+		rollsBack(100, workerCrashed), rollsBack(100, workerCrashed)},
 	{"flap", "its readiness flaps", incident{traits: "flap"},
 		rollsBack(180, probeFailed), rollsBack(100, probeFailed+orCheckFailed)},
 	{"overload", "overloads the shared database", incident{setup: probedDatabase, traits: "overload"},
