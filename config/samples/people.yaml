@@ -65,15 +65,15 @@ subjects:
   kind: Group
   name: sre-oncall
 ---
-# ApprovalPolicies are cluster-scoped, so reading them needs a ClusterRoleBinding.
+# ApprovalPolicies are cluster-scoped, so reading them needs a ClusterRoleBinding. This role shows no Releases.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
 metadata:
-  name: release-viewers
+  name: policy-viewers
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
-  name: countersign-release-viewer
+  name: countersign-policy-viewer
 subjects:
 - apiGroup: rbac.authorization.k8s.io
   kind: Group

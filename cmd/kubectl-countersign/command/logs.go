@@ -28,13 +28,16 @@ import (
 // logsCommand chooses the Pods, and leaves the rest to kubectl logs. kubectl logs deployment/shop picks any Pod with the labels of
 // that Deployment, and both colors have them.
 func (p *plugin) logsCommand() *cobra.Command {
-	var ofCandidate bool
+	var ofCandidate, ofJob bool
 	var workload string
 	var cmd *cobra.Command
 	run := func(ctx context.Context, s *session.Session, rel *v1alpha2.Release) error {
 		selectPods := selectActivePods
 		if ofCandidate {
 			selectPods = selectCandidatePods
+		}
+		if ofJob {
+			selectPods = selectJobPods
 		}
 		selector, err := selectPods(rel, workload)
 		if err != nil {
@@ -43,7 +46,7 @@ func (p *plugin) logsCommand() *cobra.Command {
 		if err := requirePods(ctx, s, rel, selector, ofCandidate); err != nil {
 			return err
 		}
-		if hasOtherVersion := rel.Status.RolledBack != nil || rel.Status.Candidate != nil; hasOtherVersion && !ofCandidate {
+		if hasOtherVersion := rel.Status.RolledBack != nil || rel.Status.Candidate != nil; hasOtherVersion && !ofCandidate && !ofJob {
 			active := cmp.Or(summary.VersionsOf(&rel.Status).Active, "the version that users get")
 			_, _ = fmt.Fprintf(p.ErrOut, "These are the logs of %s. %s\n", active, view.WhereLogsAre(&rel.Status))
 		}
@@ -51,8 +54,11 @@ func (p *plugin) logsCommand() *cobra.Command {
 		arguments := []string{
 			"logs", "--selector=" + selector, "--namespace=" + rel.Namespace, "--prefix", "--tail=-1", "--max-log-requests=100",
 		}
+		if ofJob && !cmd.Flags().Changed("container") { // If an init container has failed, the later ones have no logs.
+			arguments = append(arguments, "--all-containers", "--ignore-errors")
+		}
 		cmd.Flags().Visit(func(flag *pflag.Flag) {
-			if !slices.Contains([]string{"candidate", "workload"}, flag.Name) {
+			if !slices.Contains([]string{"candidate", "job", "workload"}, flag.Name) {
 				arguments = append(arguments, argumentsOf(flag)...)
 			}
 		})
@@ -69,12 +75,15 @@ func (p *plugin) logsCommand() *cobra.Command {
 	cmd = p.newReleaseCommand("logs", "Print the logs of the active Pods, or of the candidate", withRelease(run))
 	flags := cmd.Flags()
 	flags.BoolVar(&ofCandidate, "candidate", false, "Print the logs of the candidate")
+	flags.BoolVar(&ofJob, "job", false, "Print the logs of the latest pre-promotion Job")
 	flags.StringVar(&workload, "workload", "", "Print only the logs of this Deployment or CronJob")
 	flags.BoolP("follow", "f", false, "Stream the logs")
 	flags.BoolP("previous", "p", false, "Print the logs of the containers before their last restart")
 	flags.StringP("container", "c", "", "Name of the container. Defaults to the first one")
 	flags.Duration("since", 0, "Print only lines that are newer than this, such as 10m")
 	flags.Int("tail", -1, "Print only this many lines of each Pod. By default, all lines")
+	cmd.MarkFlagsMutuallyExclusive("job", "candidate")
+	cmd.MarkFlagsMutuallyExclusive("job", "workload")
 	return cmd
 }
 
@@ -108,6 +117,15 @@ func argumentsOf(flag *pflag.Flag) (arguments []string) {
 		arguments = append(arguments, "--"+flag.Name+"="+value)
 	}
 	return arguments
+}
+
+// selectJobPods returns a selector for the Pods of the latest pre-promotion Job. All earlier Jobs have succeeded.
+func selectJobPods(rel *v1alpha2.Release, _ string) (string, error) {
+	jobs := rel.Status.PrePromotionJobs
+	if len(jobs) == 0 {
+		return "", fmt.Errorf("Release %s has started no pre-promotion Job\nSee its state: %s", rel.Name, wording.PluginCommand(rel, "status"))
+	}
+	return labels.Set{v1alpha2.ReleaseLabel: rel.Name, v1alpha2.JobLabel: jobs[len(jobs)-1].Job.Name}.String(), nil
 }
 
 // selectCandidatePods returns a selector for the Pods of the candidate, or else of the rolled-back revision. workload can be empty.

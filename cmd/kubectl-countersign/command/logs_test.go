@@ -38,6 +38,9 @@ func TestLogsSelectPods(t *testing.T) {
 		workload, want string
 	}{
 		{selectActivePods, unchanged, "", "release=shop,color=blue"},
+		{selectJobPods, func(status *v1alpha2.ReleaseStatus) {
+			status.PrePromotionJobs = []v1alpha2.PrePromotionJobStatus{{Job: v1alpha2.JobStatus{Name: "a"}}, {Job: v1alpha2.JobStatus{Name: "b"}}}
+		}, "", "job=b,release=shop"},
 		{selectActivePods, unchanged, "web", "color=blue,release=shop,workload=web"},
 		{selectActivePods, unchanged, "api", "in-place=api,release=shop"},
 		{selectActivePods, unchanged, "bill", strings.TrimPrefix(v1alpha2.CronJobLabel, "countersign.dev/") + "=bill,release=shop"},

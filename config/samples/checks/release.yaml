@@ -62,7 +62,6 @@ spec:
             - name: test
               image: registry.example/orders-e2e:1.4.0
               args: ["--hosts=$(COUNTERSIGN_ADDRESSES)", "--port=8443"]
-              terminationMessagePolicy: FallbackToLogsOnError
     postPromotion:
     - name: live
       periodSeconds: 2

@@ -173,10 +173,6 @@ func jobOf(rel *v1alpha2.Release, c effect.CreateJob) (*batchv1.Job, error) {
 		for i := range containers {
 			container := &containers[i]
 			container.Env = slices.Concat(environment, container.Env)
-			// The Pod of a pre-promotion Job reports its last log lines, so the operator needs no right to read logs.
-			if c.PrePromotionJob != "" && (container.TerminationMessagePolicy == "" || c.HasDefaults) {
-				container.TerminationMessagePolicy = corev1.TerminationMessageFallbackToLogsOnError
-			}
 		}
 	}
 	listApprovedKeys(&template)

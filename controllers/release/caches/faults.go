@@ -162,11 +162,9 @@ func faultOfExit(p *corev1.Pod, s corev1.ContainerStatus, exit *corev1.Container
 		fault.Cause += " (OOMKilled)"
 	case mayHaveBeenKilled && container.LivenessProbe != nil:
 		fault.Details = fmt.Sprintf("Its liveness probe may have failed: kubectl events -n %s --for pod/%s", p.Namespace, p.Name)
-	case exit.ExitCode != 0 && container.TerminationMessagePolicy != corev1.TerminationMessageFallbackToLogsOnError:
-		fault.Details = "To see its last log lines here, set terminationMessagePolicy: FallbackToLogsOnError"
 	}
-	if exit.Message != "" {
-		fault.Details = "Its termination message: " + shortenToLine(exit.Message, maxCrashBytes)
+	if message := terminationMessage(p, s.Name, exit); message != "" {
+		fault.Details = "Its termination message: " + shortenToLine(message, maxCrashBytes)
 	}
 	return fault
 }

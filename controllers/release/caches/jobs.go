@@ -4,12 +4,10 @@
 package caches
 
 import (
-	"cmp"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
-	"unicode"
 
 	"github.com/countersign/countersign/api/v1alpha2"
 	"github.com/countersign/countersign/internal/rollout/jobrun"
@@ -135,38 +133,3 @@ func encodeTest(p *corev1.Pod) string {
 }
 
 func isPrePromotion(p *corev1.Pod) bool { return p.Labels[v1alpha2.PrePromotionJobLabel] != "" }
-
-const (
-	// logsKey is the annotation of a cached Pod that has the result of Logs.
-	logsKey = "logs"
-	// maxLogBytes is how much Logs keeps of the end of a log.
-	maxLogBytes = 480
-)
-
-// Logs returns the last lines that a failed container of a pre-promotion Job wrote, in one line. It is empty for other Pods.
-func Logs(p *corev1.Pod) string {
-	if isFromCache(p) {
-		return p.Annotations[logsKey]
-	}
-	for _, s := range slices.Concat(p.Status.InitContainerStatuses, p.Status.ContainerStatuses) {
-		ended := cmp.Or(s.State.Terminated, s.LastTerminationState.Terminated)
-		if !isPrePromotion(p) || ended == nil || ended.ExitCode == 0 || ended.Message == "" {
-			continue
-		}
-		lines := strings.ReplaceAll(strings.TrimSpace(ended.Message), "\n", " | ")
-		lines = strings.Join(strings.Fields(lines), " ")
-		if len(lines) > maxLogBytes {
-			lines = "…" + lines[len(lines)-maxLogBytes:]
-		}
-		return strings.Clone(strings.Map(dropUnprintable, strings.ToValidUTF8(lines, "")))
-	}
-	return ""
-}
-
-// dropUnprintable drops control characters, which a terminal would interpret.
-func dropUnprintable(r rune) rune {
-	if unicode.IsPrint(r) {
-		return r
-	}
-	return -1
-}

@@ -53,7 +53,6 @@ func TrimPod(p *corev1.Pod) {
 	lost := IsOnLostNode(p)
 	initContainer := InitContainer(p)
 	test := encodeTest(p)
-	logs := Logs(p)
 	ofInPlace := inPlaceAnnotations(p, p.Spec)
 	uncopied := UncopiedConfig(p)
 	mesh := Mesh(p)
@@ -91,9 +90,6 @@ func TrimPod(p *corev1.Pod) {
 	}
 	if lost {
 		p.Annotations[lostKey] = "true"
-	}
-	if logs != "" {
-		p.Annotations[logsKey] = logs
 	}
 	if test != "" {
 		p.Annotations[testKey] = test
@@ -199,10 +195,13 @@ func IsOnLostNode(p *corev1.Pod) bool {
 // runsToCompletion reports whether a container is an init container, and no sidecar.
 func runsToCompletion(p *corev1.Pod, name string) bool {
 	isInit := slices.ContainsFunc(p.Status.InitContainerStatuses, func(s corev1.ContainerStatus) bool { return s.Name == name })
-	isSidecar := func(c corev1.Container) bool {
+	return isInit && !isSidecar(p, name)
+}
+
+func isSidecar(p *corev1.Pod, name string) bool {
+	return slices.ContainsFunc(p.Spec.InitContainers, func(c corev1.Container) bool {
 		return c.Name == name && ptr.Deref(c.RestartPolicy, "") == corev1.ContainerRestartPolicyAlways
-	}
-	return isInit && !slices.ContainsFunc(p.Spec.InitContainers, isSidecar)
+	})
 }
 
 // Unplaced reports whether a Pod fits on no node, or waits for its PersistentVolumeClaims. The kubelet mounts
@@ -263,13 +262,14 @@ func Trouble(p *corev1.Pod) string {
 		switch {
 		case ended != nil && p.Labels[v1alpha2.PinLabel] != "": // its command is meant to fail
 		case s.Ready && s.State.Running != nil:
+		case HasEnded(p) && isSidecar(p, s.Name): // the kubelet has stopped it, after another container had ended
 		case p.Labels[v1alpha2.JobLabel] == "" && failsReadinessProbe(p, s):
 			return fmt.Sprintf("the readiness probe of its container %s failed (Pod %s)", s.Name, p.Name)
 		case crashed && ended.Reason == reasonOOMKilled:
 			return fmt.Sprintf("its container %s was OOMKilled (%s)", s.Name, whereToFindLogs(p, s.Name))
-		case crashed && ended.Message != "" && !isPrePromotion(p): // that Pod's message contains its logs
+		case crashed && terminationMessage(p, s.Name, ended) != "":
 			return fmt.Sprintf("its container %s exited with code %d and the message %q",
-				s.Name, ended.ExitCode, shortenToLine(ended.Message, 160))
+				s.Name, ended.ExitCode, shortenToLine(terminationMessage(p, s.Name, ended), 160))
 		case crashed:
 			return fmt.Sprintf("its container %s exited with code %d (%s)", s.Name, ended.ExitCode, whereToFindLogs(p, s.Name))
 		case waiting != nil && waiting.Reason == "CrashLoopBackOff":
@@ -281,6 +281,20 @@ func Trouble(p *corev1.Pod) string {
 		}
 	}
 	return ""
+}
+
+// terminationMessage returns the message of a container, unless it may have log lines. More people can read a Release than its logs,
+// and its status reaches CI and Argo CD. With FallbackToLogsOnError, the kubelet copies the end of the log into the message:
+// https://kubernetes.io/docs/tasks/debug/debug-application/determine-reason-pod-failure/#customizing-the-termination-message
+//
+// For a pre-promotion Job, people get the command for its logs instead.
+func terminationMessage(p *corev1.Pod, container string, exit *corev1.ContainerStateTerminated) string {
+	neverRan := exit.Reason == "StartError" || exit.Reason == "ContainerCannotRun" // the container runtime says why
+	mayHaveLogs := containerNamed(p, container).TerminationMessagePolicy == corev1.TerminationMessageFallbackToLogsOnError
+	if !neverRan && (mayHaveLogs || isPrePromotion(p)) {
+		return ""
+	}
+	return exit.Message
 }
 
 // whereToFindLogs has a command only for the Pod of a check or pre-promotion Job, which stays when it fails. Other Pods terminate with

@@ -190,6 +190,5 @@ func addTestState(job *world.Job, pod *corev1.Pod) {
 	}
 	if !job.Succeeded {
 		job.Trouble = cmp.Or(caches.Trouble(pod), job.Trouble)
-		job.Logs = cmp.Or(caches.Logs(pod), job.Logs)
 	}
 }

@@ -39,11 +39,11 @@ func (c *Candidate) readJobResults() {
 	job := c.in.JobOf(world.TaskOf(listed), listed.Job)
 	switch {
 	case job == nil && listed.State == v1alpha2.JobPending && !c.AwaitsJob(listed): // Nothing needs its next run.
-		c.failJob(listed, v1alpha2.JobUnknown, describeInterruption(listed), "")
+		c.failJob(listed, v1alpha2.JobUnknown, describeInterruption(listed))
 	case job == nil && listed.Job.UID == "": // The operator has not started a Job yet.
 	case job == nil:
 		why := fmt.Sprintf("Pre-promotion Job %s: result unknown, because Job %s disappeared", listed.Name, listed.Job.Name)
-		c.failJob(listed, v1alpha2.JobUnknown, why, "")
+		c.failJob(listed, v1alpha2.JobUnknown, why)
 	case job.HasNoResult:
 		c.repeatJob(listed)
 	case job.Done && job.Succeeded:
@@ -56,7 +56,7 @@ func (c *Candidate) readJobResults() {
 			"of %s succeeded", listed.Name, wording.ShortDigest(listed.Digest)))
 	case job.Done:
 		listed.Job.UID = job.UID
-		c.failJob(listed, v1alpha2.JobFailed, describeJobFailure(listed, job), job.Logs)
+		c.failJob(listed, v1alpha2.JobFailed, describeJobFailure(listed, job))
 	case job.Suspended, job.CannotCreatePod && !c.AwaitsJob(listed):
 		listed.State = v1alpha2.JobPending
 	default:
@@ -75,7 +75,7 @@ func (c *Candidate) readJobResults() {
 func (c *Candidate) repeatJob(job *v1alpha2.PrePromotionJobStatus) {
 	runs := max(job.Job.Run, 1)
 	if runs == effect.MaxJobRuns || !c.AwaitsJob(job) {
-		c.failJob(job, v1alpha2.JobUnknown, describeInterruption(job), "")
+		c.failJob(job, v1alpha2.JobUnknown, describeInterruption(job))
 		return
 	}
 	plan := effect.JobPlan{CreateJob: effect.CreateJob{Task: world.TaskOf(job)}}
@@ -115,7 +115,7 @@ func (c *Candidate) JobTrouble(job *world.Job) string {
 	return text.Clip(job.Trouble, 384)
 }
 
-// describeJobFailure describes the failure of a Job, without its logs. Kubernetes deletes the Pods of a Job at its deadline,
+// describeJobFailure describes the failure of a Job. Kubernetes deletes the Pods of a Job at its deadline,
 // so only the status may still know what was wrong with them.
 func describeJobFailure(item *v1alpha2.PrePromotionJobStatus, job *world.Job) string {
 	why := fmt.Sprintf("Pre-promotion Job %s failed", item.Name)
@@ -123,25 +123,21 @@ func describeJobFailure(item *v1alpha2.PrePromotionJobStatus, job *world.Job) st
 		why = fmt.Sprintf("Pre-promotion Job %s exceeded job.timeoutSeconds", item.Name)
 	}
 	if cause := cmp.Or(job.Trouble, item.Job.Trouble); cause != "" {
-		why += ": " + text.Clip(cause, 256)
+		why += ": " + text.Clip(cause, 384)
 	}
 	return why
 }
 
-// failJob ends a Job without success. Logs can hold secrets, and events leave the cluster, so only the status gets the logs.
-func (c *Candidate) failJob(job *v1alpha2.PrePromotionJobStatus, state v1alpha2.JobState, why, logs string) {
-	if logs != "" {
-		logs = "Its last log lines: " + text.Clip(logs, 512)
-	}
+// failJob ends a Job without success.
+func (c *Candidate) failJob(job *v1alpha2.PrePromotionJobStatus, state v1alpha2.JobState, why string) {
 	job.State = state
-	job.Message = text.Sentences(why, logs)
+	job.Message = why
 	job.CompletionTime = c.in.TimestampPtr()
 	c.out.RecordWarningEvent(effect.EventJobFailed, why)
 
 	if c.AwaitsJob(job) {
 		advice := "Find out what the Job has changed. " + adviceToRetry
 		c.haltCandidate(v1alpha2.ReasonJobFailed, text.Sentences(why, advice))
-		c.Status.Halted.Message = text.Clip(text.Sentences(why, advice, logs), 1024)
 	}
 }
 

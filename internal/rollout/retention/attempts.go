@@ -143,7 +143,7 @@ func (u *Planner) recordFailures() {
 		u.addAttempt(attempt, revisionOf(cand), nil)
 	}
 	for _, job := range u.candidate.OwnJobs() {
-		if job.CompletionTime != nil && job.State != v1alpha2.JobSucceeded { // Its message has log lines, which must not reach a chat.
+		if job.CompletionTime != nil && job.State != v1alpha2.JobSucceeded { // Version 0.5.0 wrote log lines into its message.
 			u.addAttempt(v1alpha2.FailedAttempt{Kind: v1alpha2.AttemptFailedJob, By: job.Name}, revisionOf(cand), nil)
 		}
 	}

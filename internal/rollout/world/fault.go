@@ -14,7 +14,7 @@ import (
 type Fault struct {
 	// Container is empty if the kubelet has evicted the whole Pod.
 	Container string `json:",omitempty"`
-	// Cause is a sentence with the Pod, the container, and Kubernetes' reason. Details has the termination message, or says how to get one.
+	// Cause is a sentence with the Pod, the container, and Kubernetes' reason. Details has the termination message, or a hint.
 	Cause, Details string `json:",omitempty"`
 	// Exits is how often the container has exited. It is 0 for a failed probe.
 	Exits, ExitCode int32 `json:",omitempty"`

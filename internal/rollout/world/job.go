@@ -57,8 +57,6 @@ type Job struct {
 	SidecarStillRuns bool
 	// Trouble is why its Pods cannot run, or why they failed.
 	Trouble string
-	// Logs are the last lines that a failed container of a pre-promotion Job wrote.
-	Logs string
 }
 
 // IsRunOf reports whether this is the Job that the status names for a Task, and not another Job with the same name.
