@@ -356,6 +356,9 @@ func TestAServiceAccountThatHelmHasDroppedIsLeftToItsTeam(t *testing.T) {
 	_, digest := s.deploy(t, "--set=tag=v2")
 	s.says(t, "dev", "kubectl get serviceaccount shop-v1", true)
 	s.PromoteCandidate(t, digest)
+	s.AwaitStable(t)
+	awaitAccount("the rollback target keeps it", "helm.sh/resource-policy: keep")
+	s.ship(t, "--set=tag=v3")
 	deletion := "kubectl delete serviceaccount shop-v1 -n " + s.Namespace
 	s.awaitWarning(t, deletion)
 	framework.Eventually(t, "an Event names the ServiceAccount, which has lost its mark", func() error {

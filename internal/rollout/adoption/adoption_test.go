@@ -101,7 +101,7 @@ func TestRecordingTheAdoptedDeployment(t *testing.T) {
 		{"their user may not create it", All(WithCopy, Requested(v1alpha2.NeverRestoreAnnotation, "ConfigMap"), func(p *Case) {
 			p.InitialRevision.CopiesOfDeletedOriginals, p.Source.ReplicaSets = SettingsOnly, []world.ReplicaSet{{}}
 		}), "warn ConfigMap settings was deleted, so Kubernetes cannot replace the adopted Pods. The operator does not restore it, " +
-			"because the user who adopted them may not create it, wake 30s"},
+			"because the user who adopted them may not write it, wake 30s"},
 		{"a selector is too large for the status", func(p *Case) {
 			p.Services[0].Selector = map[string]string{}
 			for i := range adoption.SelectorLimit + 1 {

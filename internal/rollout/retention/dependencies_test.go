@@ -79,8 +79,8 @@ func TestKeepingAClaim(t *testing.T) {
 	}{
 		"the active revision needs it":       {All(withClaim(pruning.Unread), claimIsUnmarked, mounted), "mark keep"},
 		"Helm says that it is gone anyway":   {All(withClaim(pruning.Gone), mounted), "keep"},
-		"only the adopted revision needs it": {All(withClaim(pruning.MayRemain), claimIsUnmarked, onlyAdopted), ""},
-		"an earlier operator has marked it":  {All(withClaim(pruning.MayRemain), onlyAdopted), "unmark keep"},
+		"only the adopted revision needs it": {All(withClaim(pruning.MayRemain), claimIsUnmarked, onlyAdopted), "mark keep"},
+		"its adopter may not mark it":        {All(withClaim(pruning.MayRemain), onlyAdopted, Requested(v1alpha2.NeverRestoreAnnotation, "PersistentVolumeClaim")), "unmark keep"},
 		"the chart still has it":             {withClaim(pruning.MayRemain), "unmark keep"},
 		"that mark is gone":                  {All(withClaim(pruning.MayRemain), claimIsUnmarked), ""},
 		"Helm's storage is unreadable":       {withClaim(pruning.Unread), "unmark keep"},
