@@ -6,6 +6,7 @@ package webhook
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 
 	authorizationv1 "k8s.io/api/authorization/v1"
@@ -59,28 +60,40 @@ func (w *Webhook) checkNewHooks(ctx context.Context, r *request) error {
 	return nil
 }
 
-// limitRestores records which of ConfigMaps and Secrets the user who adopts a workload may not create. If such an object is deleted before
-// the first promotion, the operator would create it again, and so undo a revocation. A denial would stop each developer whose Pods use a
-// Secret of the platform team.
+// limitRestores records the kinds that the user who adopts a workload may not write. Before any approval, the operator marks what the
+// adopted Pods need against pruning. It also recreates their deleted ConfigMaps and Secrets, which could undo a revocation. A denial
+// would stop each developer whose Pods use a Secret of the platform team.
 func (w *Webhook) limitRestores(ctx context.Context, r *request) error {
 	r.restoreAnnotation(v1alpha2.NeverRestoreAnnotation)
-	isPromoted := r.old != nil && r.old.Status.Active != nil
-	if isPromoted || len(r.newReferences()) == 0 {
+	if len(r.newReferences()) == 0 {
 		return nil
 	}
-	var kinds []string
-	for _, kind := range []string{string(v1alpha2.ConfigMap), string(v1alpha2.Secret)} {
-		create := authorizationv1.ResourceAttributes{Namespace: r.new.Namespace, Verb: "create", Resource: strings.ToLower(kind) + "s"}
-		allowed, err := w.Access.May(ctx, r.rbacUser(), create)
-		if err != nil {
+	writes := []struct{ kind, verb string }{
+		{"ConfigMap", "create"}, {"ConfigMap", "patch"}, {"Secret", "create"}, {"Secret", "patch"},
+		{"PersistentVolumeClaim", "patch"}, {"ServiceAccount", "patch"},
+	}
+	allowed := make([]bool, len(writes))
+	var reviews []reviewStep
+	for i, write := range writes {
+		resource := strings.ToLower(write.kind) + "s"
+		attributes := authorizationv1.ResourceAttributes{Namespace: r.new.Namespace, Verb: write.verb, Resource: resource}
+		reviews = append(reviews, func(ctx context.Context, r *request) (err error) {
+			allowed[i], err = w.Access.May(ctx, r.rbacUser(), attributes)
 			return err
-		}
-		if !allowed || strings.Contains(r.annotations[v1alpha2.NeverRestoreAnnotation], kind) {
-			kinds = append(kinds, kind)
+		})
+	}
+	if err := concurrently(reviews...)(ctx, r); err != nil {
+		return err
+	}
+
+	var kinds []string
+	for i, write := range writes {
+		if !allowed[i] || strings.Contains(r.annotations[v1alpha2.NeverRestoreAnnotation], write.kind) {
+			kinds = append(kinds, write.kind)
 		}
 	}
 	if len(kinds) > 0 {
-		r.annotations[v1alpha2.NeverRestoreAnnotation] = strings.Join(kinds, ",")
+		r.annotations[v1alpha2.NeverRestoreAnnotation] = strings.Join(slices.Compact(kinds), ",")
 	}
 	return nil
 }

@@ -98,6 +98,8 @@ func TestTheOperatorRestoresOnlyWhatTheAdoptingUserMayCreate(t *testing.T) {
 	}{
 		"she may create both":        {stored(t), adopts, "", ""},
 		"she may not create Secrets": {stored(t), adopts, "secrets", "Secret"},
+		"she may not mark accounts":  {stored(t), adopts, "serviceaccounts", "ServiceAccount"},
+		"she may not mark claims":    {stored(t), adopts, "persistentvolumeclaims", "PersistentVolumeClaim"},
 		"she adopts nothing":         {stored(t), image("shop:2"), "secrets", ""},
 		"she removes the annotation": {limited, func(rel *v1alpha2.Release) { delete(rel.Annotations, key) }, "secrets", "Secret"},
 		"another user adopts more":   {limited, adopts, "configmaps", "ConfigMap,Secret"},

@@ -77,9 +77,8 @@ const dependencyMemory = 10 * time.Minute
 func (o *Observer) readDependencies(ctx context.Context, w *world.World) {
 	status := &w.Release.Status
 	names := slices.Clone(status.KeptObjects)
-	for _, required := range w.RequiredObjects(status) {
-		name := world.ObjectName{Kind: required.Kind, Name: required.Name}
-		if !slices.Contains(names, name) && w.NeedsObject(status, name) {
+	for _, name := range w.NeededObjects(status) {
+		if !slices.Contains(names, name) {
 			names = append(names, name)
 		}
 	}
@@ -174,7 +173,7 @@ func (o *Observer) findOtherUser(ctx context.Context, rel client.ObjectKey, name
 	return "", nil
 }
 
-// readDependency returns no marks for an object that is deleted, or that must not get any.
+// readDependency returns no marks for an object that is deleted.
 func (o *Observer) readDependency(ctx context.Context, namespace string, name world.ObjectName) (world.Dependency, error) {
 	metadata := &metav1.PartialObjectMetadata{}
 	metadata.SetGroupVersionKind(corev1.SchemeGroupVersion.WithKind(name.Kind))
@@ -182,11 +181,7 @@ func (o *Observer) readDependency(ctx context.Context, namespace string, name wo
 	if err != nil || metadata.DeletionTimestamp != nil {
 		return world.Dependency{ObjectName: name}, client.IgnoreNotFound(err)
 	}
-	marks := pruning.MarksOf(metadata)
-	if marks.Tool == application.Flux {
-		marks.Wanted = nil
-	}
-	return world.Dependency{ObjectName: name, UID: string(metadata.UID), Marks: marks}, nil
+	return world.Dependency{ObjectName: name, UID: string(metadata.UID), Marks: pruning.MarksOf(metadata)}, nil
 }
 
 // findPrunedServices asks whether the tools still have the marked Services that the Release no longer needs. See package pruning.

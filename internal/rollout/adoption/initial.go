@@ -138,7 +138,7 @@ func (p *planner) restoreDeletedOriginals() {
 		case len(owners) == 0:
 		case strings.Contains(p.in.Release.Annotations[v1alpha2.NeverRestoreAnnotation], string(config.Kind)):
 			p.out.Warn("%s %s was deleted, so Kubernetes cannot replace the adopted Pods. The operator does not restore it, "+
-				"because the user who adopted them may not create it", config.Kind, config.Name).
+				"because the user who adopted them may not write it", config.Kind, config.Name).
 				Advise("Recreate it, unless it was deleted on purpose")
 		case p.in.CopyIsUsable(config):
 			p.out.DoLater(effect.RestoreOriginal{ConfigSnapshot: config, Owners: owners})

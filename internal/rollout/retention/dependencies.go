@@ -12,6 +12,7 @@ import (
 	"github.com/countersign/countersign/internal/rollout/effect"
 	"github.com/countersign/countersign/internal/rollout/world"
 	"github.com/countersign/countersign/internal/summary"
+	"github.com/countersign/countersign/internal/workload/application"
 	"github.com/countersign/countersign/internal/workload/pruning"
 )
 
@@ -32,13 +33,14 @@ func (u *Planner) warnOfPrunedObjects(status *v1alpha2.ReleaseStatus) {
 // maxKeptObjects is the length of status.keptObjects from which the operator forgets further objects that Helm has left behind.
 const maxKeptObjects = 64
 
-// keepDependencies delays the pruning of what the promoted revisions need. For example, an upgrade sets serviceAccount.create=false:
+// keepDependencies delays the pruning of what the serving revision and the rollback target need. For example, an upgrade sets
+// serviceAccount.create=false:
 //
 //	what happens            ServiceAccount shop
-//	v1 is promoted          gets the marks of package pruning
+//	v1 serves               gets the marks of package pruning
 //	Helm upgrades to v2     stays, so v1 can still replace a Pod
 //	v2 is promoted          stays for a rollback
-//	the observation ends    loses the marks. Helm has forgotten it, so a warning names it until a user deletes it
+//	v3 is promoted          loses the marks. Helm has forgotten it, so a warning names it until a user deletes it
 func (u *Planner) keepDependencies(status *v1alpha2.ReleaseStatus) {
 	u.keptObjects = nil
 	for _, object := range u.in.Dependencies {
@@ -57,6 +59,9 @@ func (u *Planner) keepDependencies(status *v1alpha2.ReleaseStatus) {
 			isKept = annotations != nil || (mayBeLeftBehind && len(u.keptObjects) < maxKeptObjects)
 			if object.Presence == pruning.Gone {
 				u.out.Warn("%s", u.describeLeftBehind(object))
+			}
+			if !slices.Contains(world.ObjectsThatPodsNeed(u.in.Spec), object.ObjectName) {
+				u.reportIfKeptFromFlux(object)
 			}
 		}
 
@@ -83,7 +88,18 @@ func (u *Planner) leaveDependencies() {
 		if outlastsUninstall || object.Presence == pruning.Gone {
 			u.out.RecordWarningEvent(effect.EventRiskDetected, u.describeLeftBehind(object))
 		}
+		u.reportIfKeptFromFlux(object)
 	}
+}
+
+// reportIfKeptFromFlux names an object that is losing its mark. Flux forgets an object that it has skipped, also in an uninstallation,
+// and nothing on the object shows whether it has.
+func (u *Planner) reportIfKeptFromFlux(object world.Dependency) {
+	if object.Marks.Tool != application.Flux || len(object.Marks.Added) == 0 {
+		return
+	}
+	problem := fmt.Sprintf("%s was protected from pruning, so it remains if Flux has removed or uninstalled it", object)
+	u.out.RecordWarningEvent(effect.EventRiskDetected, u.withDeleteCommand(problem+". If nothing needs it, delete it", object))
 }
 
 // describeLeftBehind leaves the decision to the reader, because tenants can forge Helm's storage.
@@ -94,6 +110,10 @@ func (u *Planner) describeLeftBehind(object world.Dependency) string {
 		return fmt.Sprintf("%s. The Pods of %s still use it, so %s", problem, object.UsedBy, keep)
 	}
 	advice := fmt.Sprintf("%s. Check whether a workload or a rollback still needs it. If so, %s. If not, delete it", problem, keep)
+	return u.withDeleteCommand(advice, object)
+}
+
+func (u *Planner) withDeleteCommand(advice string, object world.Dependency) string {
 	if object.Kind == effect.PersistentVolumeClaim {
 		advice += ", which also deletes its data"
 	}

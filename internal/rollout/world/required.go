@@ -5,6 +5,7 @@ package world
 
 import (
 	"slices"
+	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/util/sets"
@@ -27,22 +28,46 @@ type Dependency struct {
 	Marks pruning.Marks
 	// IsUnread is true if the read has failed, so that the other fields are empty.
 	IsUnread bool
-	// Presence is read only if no promoted revision needs the object. It can be minutes old, and tenants can forge it.
+	// Presence is read only if no revision needs the object. It can be minutes old, and tenants can forge it.
 	Presence pruning.Presence
 	// UsedBy names another workload whose Pods use an object that Helm no longer has, such as statefulset/db. It can be empty.
 	UsedBy string
 }
 
-// NeedsObject reports whether the active revision needs an object, or the previous one during the observation. The adopted revision does
-// not count before the first promotion, because its author can name the objects of other teams without an approval.
-func (w *World) NeedsObject(status *v1alpha2.ReleaseStatus, name ObjectName) bool {
-	if status.Active == nil {
-		return false
+// NeededObjects lists what the serving Pods and the rollback target need, and what may get the marks of package pruning.
+//
+// Nobody has approved what adopted Pods name, which can be the objects of other teams. So such an object counts only if the user who
+// adopted the Pods could mark it too. The ReplicaSets show these objects before the operator has stored the adopted revision, and
+// also if a workload joins a Release later.
+func (w *World) NeededObjects(status *v1alpha2.ReleaseStatus) (needed []ObjectName) {
+	var adopted []ObjectName
+	for _, required := range w.RequiredObjects(status) {
+		name := ObjectName{Kind: required.Kind, Name: required.Name}
+		if status.Active == nil {
+			adopted = append(adopted, name)
+		} else {
+			needed = append(needed, name)
+		}
 	}
-	isObserving := status.Active.CompletionTime == nil
-	return slices.ContainsFunc(w.RequiredObjects(status), func(object v1alpha2.RequiredObject) bool {
-		return object.Kind == name.Kind && object.Name == name.Name && (isObserving || !object.OnlyForRollback)
-	})
+	for i := range w.Sources {
+		if source := &w.Sources[i]; source.Adopted.Exists {
+			adopted = append(adopted, objectsBesideConfig(&source.Adopted.Template.Spec)...)
+		}
+	}
+
+	forbiddenKinds := strings.Split(w.Release.Annotations[v1alpha2.NeverRestoreAnnotation], ",")
+	for _, name := range adopted {
+		mayMark := !slices.Contains(forbiddenKinds, name.Kind) && !hasInvalidName(name)
+		if mayMark && !slices.Contains(needed, name) && len(needed) < maxRequiredObjects {
+			needed = append(needed, name)
+		}
+	}
+	return needed
+}
+
+// NeedsObject reports whether NeededObjects has an object.
+func (w *World) NeedsObject(status *v1alpha2.ReleaseStatus, name ObjectName) bool {
+	return slices.Contains(w.NeededObjects(status), name)
 }
 
 // maxRequiredObjects is the limit of status.requiredObjects.
@@ -120,7 +145,11 @@ func ObjectsThatPodsNeed(spec resolved.Spec) (objects []ObjectName) {
 			}
 		}
 	}
-	return slices.DeleteFunc(objects, func(object ObjectName) bool { return len(validation.IsDNS1123Subdomain(object.Name)) > 0 })
+	return slices.DeleteFunc(objects, hasInvalidName)
+}
+
+func hasInvalidName(object ObjectName) bool {
+	return len(validation.IsDNS1123Subdomain(object.Name)) > 0
 }
 
 // PodUses reports whether a Pod names a ServiceAccount, PersistentVolumeClaim, ConfigMap or Secret.

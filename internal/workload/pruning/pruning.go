@@ -14,7 +14,8 @@
 // removal, and tenants can forge Helm's storage.
 //
 // Helm and Argo CD ignore these marks when they uninstall. Flux does not, and an application runs as long as it has a routed
-// Service. So under Flux, the Services of the first workload get no marks, and neither do the objects that Pods need. See
+// Service. So under Flux, the Services of the first workload get no marks. The objects that Pods need do, and an event names them
+// at the end. See
 // https://argo-cd.readthedocs.io/en/stable/user-guide/sync-options/#no-prune-resources and
 // https://fluxcd.io/flux/components/kustomize/kustomizations/#prune.
 package pruning

@@ -167,6 +167,23 @@ A restore gives each Service a new address, and the restored Pods still have the
 - **Workaround:** [Confirm the restore](../operations/recovery.md#restore-from-a-backup). The operator then replaces the Pods.
 `
 
+// pruningDifferences excuse no finding, because this suite neither prunes with kubectl, nor removes an object while it adds the Release.
+const pruningDifferences = `
+## Pruning with kubectl
+
+` + "`kubectl apply --prune`" + ` ignores the annotations that keep Helm, Argo CD and Flux from pruning. It deletes a ServiceAccount or a PersistentVolumeClaim that the serving revision still needs, which then cannot replace a Pod.
+
+- **Status:** the Release has a warning that names the missing object.
+- **Workaround:** Keep the object in your manifests until no rollback needs it.
+
+## The upgrade that adds the Release
+
+The operator protects objects from pruning once their Release exists. The upgrade that adds the Release can therefore delete a ServiceAccount or a PersistentVolumeClaim that the running Pods need until the first promotion.
+
+- **Status:** the Release has a warning that names the missing object.
+- **Workaround:** Add the Release in an upgrade that renames and removes nothing. If the object is already gone, recreate it.
+`
+
 func formatDifferences() string {
 	var page strings.Builder
 	page.WriteString(`# Known differences
@@ -187,7 +204,7 @@ This page lists the exceptions, where Kubernetes, Helm or kubectl leaves no othe
 		}
 		fmt.Fprintf(&page, "- **Workaround:** %s\n", d.workaround)
 	}
-	page.WriteString(restoreDifference)
+	page.WriteString(restoreDifference + pruningDifferences)
 	return page.String()
 }
 
