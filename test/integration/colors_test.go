@@ -199,7 +199,7 @@ func TestObjectsInheritLabels(t *testing.T) {
 	s.PromoteCandidate(t, s.AwaitTested(t))
 	s.AwaitStable(t)
 	for resource, hasOriginal := range map[string]bool{
-		"deployments": false, "jobs": false, "controllerrevisions": false, "secrets": true, "services": true,
+		"deployments": false, "jobs": false, "controllerrevisions": false, "secrets": true,
 	} {
 		ours := slices.DeleteFunc(s.list(t, resource), func(o unstructured.Unstructured) bool { return o.GetName() == "shop" || o.GetName() == "settings" })
 		if len(ours) != 1 {
@@ -208,6 +208,9 @@ func TestObjectsInheritLabels(t *testing.T) {
 		if l := ours[0].GetLabels(); l["team"] != "shop" || l[pruned] != "" || hasOriginal != (l["original"] != "") {
 			t.Errorf("%s/%s has the labels %v", resource, ours[0].GetName(), l)
 		}
+	}
+	if l := s.serviceNamed(t, "shop-preview").Labels; l["team"] != "" || l["original"] != "" {
+		t.Errorf("the preview Service has the labels %v", l)
 	}
 }
 
