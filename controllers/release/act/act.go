@@ -161,6 +161,8 @@ func (a *Actor) doAction(ctx context.Context, rel *v1alpha2.Release, action effe
 		return a.restartDeployment(ctx, rel, action)
 	case effect.ApplyRevisionService:
 		return a.applyRevisionService(ctx, rel, action)
+	case effect.DropInheritedLabels:
+		return a.dropInheritedLabels(ctx, rel, action)
 	case effect.FinishDeletion:
 		return a.finishDeletion(ctx, rel, action)
 	case effect.SetHostAliases:

@@ -43,16 +43,19 @@ func (a *Actor) fillRevisionService(
 ) (err error) {
 	svc.Spec.Selector = s.Selector(rel.Name)
 	svc.Spec.Ports = s.Ports
+	if s.Team != nil {
+		svc.Spec.Selector = s.Team.Selector
+		svc.Spec.Ports = s.Team.Ports
+	}
 	s.Settings.WriteTo(svc)
 	svc.OwnerReferences, err = a.ownersOfRelease(ctx, rel)
 	return err
 }
 
-// createRevisionService copies no label from the listed Service. A ServiceMonitor would otherwise scrape each Pod twice.
 func (a *Actor) createRevisionService(
 	ctx context.Context, rel *v1alpha2.Release, svc *corev1.Service, s effect.ApplyRevisionService,
 ) error {
-	svc.Labels = inheritedLabels(rel, nil, labels.Merge(s.Selector(rel.Name), labels.Set{v1alpha2.RoleLabel: v1alpha2.RoleRevision}))
+	svc.Labels = labels.Merge(s.Selector(rel.Name), labels.Set{v1alpha2.RoleLabel: v1alpha2.RoleRevision})
 	svc.Spec.IPFamilies = s.IPFamilies
 	if len(s.IPFamilies) > 1 {
 		svc.Spec.IPFamilyPolicy = new(corev1.IPFamilyPolicyRequireDualStack)
@@ -61,7 +64,7 @@ func (a *Actor) createRevisionService(
 		return err
 	}
 
-	err := a.Client.Create(ctx, svc)
+	err := a.createService(ctx, rel, svc, "")
 	if apierrors.IsAlreadyExists(err) {
 		err = a.explainExistingService(ctx, rel, s)
 	}

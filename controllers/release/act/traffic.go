@@ -337,13 +337,8 @@ func (a *Actor) routePreview(ctx context.Context, rel *v1alpha2.Release, pv effe
 	if pv.Headless {
 		svc.Spec.ClusterIP = corev1.ClusterIPNone
 	}
-	original, err := a.labelsOf(ctx, rel.Namespace, pv.Service)
-	if err != nil {
-		return err
-	}
-	ours := map[string]string{v1alpha2.ReleaseLabel: rel.Name, v1alpha2.RoleLabel: v1alpha2.RolePreview}
-	svc.Labels = inheritedLabels(rel, original, ours)
-	if err := a.Client.Create(ctx, svc); err != nil {
+	svc.Labels = map[string]string{v1alpha2.ReleaseLabel: rel.Name, v1alpha2.RoleLabel: v1alpha2.RolePreview}
+	if err := a.createService(ctx, rel, svc, pv.Service); err != nil {
 		return fmt.Errorf("create preview Service %s/%s: %w", rel.Namespace, pv.Preview, err)
 	}
 	return nil

@@ -197,6 +197,9 @@ func trimService(s *corev1.Service) {
 		v1alpha2.ConfigAuthorsAnnotation,
 		corev1.AnnotationTopologyMode,
 	)
+	if HasInheritedLabels(s) {
+		annotations = labels.Merge(annotations, labels.Set{inheritedKey: ""})
+	}
 	if HasDirectLoadBalancer(s) {
 		annotations = labels.Merge(annotations, labels.Set{awsTargetType: "ip"})
 	}

@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/countersign/countersign/api/v1alpha2"
+	"github.com/countersign/countersign/internal/workload/propagation"
 	"github.com/countersign/countersign/internal/workload/servicespec"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -53,4 +54,16 @@ const awsTargetType = "service.beta.kubernetes.io/aws-load-balancer-nlb-target-t
 func HasDirectLoadBalancer(s *corev1.Service) bool {
 	onAWS := s.Annotations[awsTargetType] == "ip" || s.Annotations["alb.ingress.kubernetes.io/target-type"] == "ip"
 	return onAWS || s.Annotations["cloud.google.com/neg-status"] != ""
+}
+
+// inheritedKey is the annotation of a cached Service for which HasInheritedLabels is true. No real annotation can have this key.
+const inheritedKey = "has inherited labels"
+
+// HasInheritedLabels reports whether a preview Service or a revision Service may have all labels of the team, as up to version 0.5.0.
+func HasInheritedLabels(s *corev1.Service) bool {
+	role := s.Labels[v1alpha2.RoleLabel]
+	if (role != v1alpha2.RolePreview && role != v1alpha2.RoleRevision) || metav1.HasAnnotation(s.ObjectMeta, propagation.Annotation) {
+		return false
+	}
+	return metav1.HasAnnotation(s.ObjectMeta, inheritedKey) || len(propagation.Filter(s.Labels)) > 0
 }

@@ -15,6 +15,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha2"
 	"github.com/countersign/countersign/internal/revision"
+	"github.com/countersign/countersign/internal/revision/digest"
 	"github.com/countersign/countersign/internal/rollout/world"
 )
 
@@ -56,9 +57,37 @@ func (o *Observer) readFormerWorkloadsOf(
 		if err != nil {
 			return fmt.Errorf("get Deployment %s/%s: %w", w.Release.Namespace, workload.Source, err)
 		}
-		w.FormerWorkloads = append(w.FormerWorkloads, formerWorkloadOf(w, source, workload.Slot(color)))
+		former := formerWorkloadOf(w, source, workload.Slot(color))
+		former.Services, err = o.readTeamServices(ctx, w, promoted, workload.Name)
+		if err != nil {
+			return err
+		}
+		w.FormerWorkloads = append(w.FormerWorkloads, former)
 	}
 	return nil
+}
+
+// readTeamServices asks the API server, because the cache lacks the ports of a Service that belongs to no Release.
+func (o *Observer) readTeamServices(
+	ctx context.Context, w *world.World, promoted *revision.Stored, workload string,
+) (map[string]world.TeamService, error) {
+	services := map[string]world.TeamService{}
+	for _, listed := range promoted.Services {
+		if listed.Workload != workload || !slices.Contains(promoted.AliasedServices, listed.Name) {
+			continue
+		}
+		svc, err := getService(ctx, o.Live, w.Release.Namespace, listed.Name)
+		if err != nil {
+			return nil, err
+		}
+		if svc == nil || len(svc.Spec.Ports) == 0 || len(svc.Spec.Selector) == 0 {
+			continue
+		}
+		if svc.Labels[v1alpha2.ReleaseLabel] == "" && svc.Spec.Selector[v1alpha2.ReleaseLabel] == "" {
+			services[listed.Name] = world.TeamService{Selector: svc.Spec.Selector, Ports: digest.ApprovedPorts(svc.Spec.Ports)}
+		}
+	}
+	return services, nil
 }
 
 func formerWorkloadOf(w *world.World, source *appsv1.Deployment, slot v1alpha2.Slot) world.FormerWorkload {

@@ -11,6 +11,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/countersign/countersign/api/v1alpha2"
+	"github.com/countersign/countersign/controllers/release/caches"
 	"github.com/countersign/countersign/internal/rollout/world"
 	"github.com/countersign/countersign/internal/workload/servicespec"
 )
@@ -41,6 +42,7 @@ func (o *Observer) readRevisionService(ctx context.Context, w *world.World, name
 		Terminating:    object.DeletionTimestamp != nil,
 		StaleSlices:    findStaleSlices(suspects),
 	}
+	svc.HasInheritedLabels = caches.HasInheritedLabels(object)
 	if object.Spec.ClusterIP != corev1.ClusterIPNone {
 		svc.Addresses = object.Spec.ClusterIPs
 	}

@@ -217,6 +217,7 @@ func (o *Observer) readPreview(ctx context.Context, w *world.World, preview *wor
 	preview.Selector = object.Spec.Selector
 	preview.Color, _ = selectedColor(w.Release.Name, object.Spec.Selector)
 	preview.Ports = object.Spec.Ports
+	preview.HasInheritedLabels = !preview.HasManifest && caches.HasInheritedLabels(object)
 
 	list, err := listEndpointSlices(ctx, o.Client, w, preview.Name)
 	preview.Endpoints = countEndpoints(w, list.Items, isReadyEndpoint)

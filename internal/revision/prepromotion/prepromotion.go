@@ -14,6 +14,7 @@ import (
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/util/intstr"
 
 	"github.com/countersign/countersign/api/v1alpha2"
 	"github.com/countersign/countersign/internal/revision/resolved"
@@ -95,7 +96,8 @@ func Of(spec resolved.Spec, item *v1alpha2.PrePromotionJob) (job *v1alpha2.JobCh
 // convertToJobPod changes a Pod of the application, so that the container at an index runs the command of a Job once.
 //
 // For example, a Pod has the containers app and db-proxy, and the Job runs in app. Afterwards, app is the only container,
-// and has no ports and no probes. db-proxy is a sidecar, which Kubernetes stops when the command has ended.
+// and has no ports and no probes. db-proxy is a sidecar. Kubernetes starts the command when the startup probe of db-proxy has passed,
+// and stops db-proxy when the command has ended.
 func convertToJobPod(pod *corev1.PodSpec, index int, job *v1alpha2.PrePromotionJob) {
 	container := pod.Containers[index]
 	container.Args = job.Args
@@ -103,15 +105,18 @@ func convertToJobPod(pod *corev1.PodSpec, index int, job *v1alpha2.PrePromotionJ
 		container.Command = job.Command
 	}
 	container.Lifecycle = nil
-	removePortsAndProbes(&container)
+	container.Ports = nil
+	container.StartupProbe = nil
+	container.ReadinessProbe = nil
+	container.LivenessProbe = nil
+
+	for i, other := range pod.Containers {
+		if i != index {
+			pod.InitContainers = append(pod.InitContainers, convertToSidecar(other, pod.Containers[index].Ports))
+		}
+	}
 	isSkipped := func(c corev1.Container) bool { return slices.Contains(job.SkipInitContainers, c.Name) }
 	pod.InitContainers = slices.DeleteFunc(pod.InitContainers, isSkipped)
-
-	for _, sidecar := range slices.Delete(pod.Containers, index, index+1) {
-		sidecar.RestartPolicy = new(corev1.ContainerRestartPolicyAlways)
-		removePortsAndProbes(&sidecar)
-		pod.InitContainers = append(pod.InitContainers, sidecar)
-	}
 	pod.Containers = []corev1.Container{container}
 	pod.RestartPolicy = corev1.RestartPolicyNever
 	pod.ReadinessGates = []corev1.PodReadinessGate{{ConditionType: neverReady}}
@@ -123,9 +128,49 @@ func convertToJobPod(pod *corev1.PodSpec, index int, job *v1alpha2.PrePromotionJ
 	}
 }
 
-func removePortsAndProbes(container *corev1.Container) {
-	container.Ports = nil
-	container.StartupProbe = nil
+// convertToSidecar keeps only the startup probe. A readiness probe often passes only if the application runs, which it never does in a
+// Job. For the same reason, it drops a startup probe that calls one of the application's ports.
+func convertToSidecar(container corev1.Container, portsOfApplication []corev1.ContainerPort) corev1.Container {
+	container.RestartPolicy = new(corev1.ContainerRestartPolicyAlways)
 	container.ReadinessProbe = nil
 	container.LivenessProbe = nil
+
+	if probe := container.StartupProbe; probe != nil {
+		port := resolvePort(probe.HTTPGet, probe.TCPSocket, container.Ports)
+		if probe.GRPC != nil {
+			port = probe.GRPC.Port
+		}
+		isProbed := func(declared corev1.ContainerPort) bool { return declared.ContainerPort == port }
+		if slices.ContainsFunc(portsOfApplication, isProbed) && !slices.ContainsFunc(container.Ports, isProbed) {
+			container.StartupProbe = nil
+		}
+	}
+	if lifecycle := container.Lifecycle; lifecycle != nil {
+		for _, hook := range []*corev1.LifecycleHandler{lifecycle.PostStart, lifecycle.PreStop} {
+			if hook != nil {
+				resolvePort(hook.HTTPGet, hook.TCPSocket, container.Ports)
+			}
+		}
+	}
+	container.Ports = nil // The Pods of the application may hold a host port.
+	return container
+}
+
+// resolvePort replaces the port name in a probe or a hook by its number. It returns the number, or 0 if there is none.
+func resolvePort(get *corev1.HTTPGetAction, socket *corev1.TCPSocketAction, declared []corev1.ContainerPort) int32 {
+	var port *intstr.IntOrString
+	switch {
+	case get != nil:
+		port = &get.Port
+	case socket != nil:
+		port = &socket.Port
+	default:
+		return 0
+	}
+	for _, named := range declared {
+		if port.Type == intstr.String && port.StrVal == named.Name {
+			*port = intstr.FromInt32(named.ContainerPort)
+		}
+	}
+	return port.IntVal
 }

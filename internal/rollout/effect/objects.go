@@ -51,6 +51,13 @@ type Orphan struct {
 	Protected bool
 }
 
+// DropInheritedLabels removes the team's labels from a preview Service or a revision Service that version 0.5.0 or earlier has created.
+type DropInheritedLabels struct {
+	Service string
+	// Original is the listed Service of a preview. A revision Service has inherited only from the Release.
+	Original string
+}
+
 // MarkDependency writes the annotations of package pruning to an object that Pods need. An empty value removes an annotation.
 type MarkDependency struct {
 	Ref

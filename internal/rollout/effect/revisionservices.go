@@ -24,6 +24,8 @@ type ApplyRevisionService struct {
 	Settings servicespec.TrafficSettings
 	// IPFamilies are those of a new Service. Without any, it gets the default of the cluster.
 	IPFamilies []corev1.IPFamily
+	// Team, if not nil, replaces the selector and the ports. See World.TeamServiceFor.
+	Team *world.TeamService
 }
 
 // FinishDeletion removes the finalizers of a terminating revision Service, because a rollback may need its name.
@@ -65,11 +67,18 @@ func (o *Output) ensureRevisionService(needed world.RevisionService) {
 	if !listed.Exists {
 		write.Settings = stored.Settings
 	}
-	wasModified := !stored.Reaches(o.in.Release.Name, needed)
-	if wasModified || stored.HasOtherOwners || !equality.Semantic.DeepEqual(stored.Settings, write.Settings) {
+	write.Team = o.in.TeamServiceFor(needed)
+	isCurrent := stored.Reaches(o.in.Release.Name, needed)
+	if write.Team != nil {
+		isCurrent = write.Team.IsCopiedBy(stored)
+	}
+	if !isCurrent || stored.HasOtherOwners || !equality.Semantic.DeepEqual(stored.Settings, write.Settings) {
 		o.Do(write)
 	}
-	if wasModified {
+	hasSelectorOfTeam := stored.Selector[v1alpha2.ReleaseLabel] == "" &&
+		world.SelectorMatches(stored.Selector, o.in.Instance(needed.Slot).Template.Labels)
+	followsHandover := write.Team != nil || hasSelectorOfTeam
+	if !isCurrent && !followsHandover {
 		o.RecordWarningEvent(EventSelectorRepaired, "Service "+stored.Name+" was modified. The operator routes it to its revision again")
 	}
 	for _, name := range slices.Sorted(maps.Keys(stored.StaleSlices)) {

@@ -140,5 +140,9 @@ func (EndDeferral) Why() string {
 }
 
 func (MarkDependency) Why() string {
-	return "Helm and Argo CD must not prune this object while a promoted revision needs it"
+	return "Helm, Argo CD and Flux must not prune this object while the serving revision or its rollback target needs it"
+}
+
+func (DropInheritedLabels) Why() string {
+	return "a ServiceMonitor must find each Pod only through the team's own Service"
 }

@@ -110,6 +110,7 @@ func Plan(
 	u.warnOfDroppedServices()
 	u.narrowBudgets(status.Adopted)
 	u.inheritMetadata()
+	u.dropInheritedLabels()
 	u.endDeferrals()
 	u.rotateSecrets()
 	u.warnOfOutdatedSecrets()

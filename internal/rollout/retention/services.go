@@ -41,3 +41,20 @@ func (u *Planner) mayRunUnapprovedPods(color v1alpha2.Color) bool {
 		return !d.Foreign && (d.Exists || slices.ContainsFunc(d.Pods, canGetTraffic))
 	})
 }
+
+// dropInheritedLabels waits for the end of a switch, which also writes the previews.
+func (u *Planner) dropInheritedLabels() {
+	if u.traffic.IsSwitching() {
+		return
+	}
+	for _, svc := range u.in.Services {
+		if svc.Preview.HasInheritedLabels {
+			u.out.DoLast(effect.DropInheritedLabels{Service: svc.Preview.Name, Original: svc.Name})
+		}
+	}
+	for _, svc := range u.in.RevisionServices {
+		if svc.HasInheritedLabels {
+			u.out.DoLast(effect.DropInheritedLabels{Service: svc.Name})
+		}
+	}
+}

@@ -63,7 +63,7 @@ func Claim(in *world.World, out *effect.Output, r promoted.Revisions, services t
 	claim.Replicas = map[v1alpha2.Slot]int32{}
 	for _, deployment := range claim.Deployments {
 		replicas := r.LimitIdleReplicas(r.Size(in)(deployment.Slot.Workload))
-		isCalled := called.Has(deployment.Slot)
+		isCalled := called.Has(deployment.Slot) && !in.CallersReachTeam(&r.Previous.RevisionStatus, deployment.Slot)
 		if mayHaveNoPods && !isCalled && r.IsHandedOver(in, deployment) { // The team's Service would reach them.
 			replicas = 0
 		}

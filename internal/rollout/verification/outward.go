@@ -53,7 +53,7 @@ func findFaultOfRevisionService(in *world.World, needed world.RevisionService) *
 		return effect.ForeignEndpoints(in.Release.Namespace, stored.Name, stored.ForeignEndpoints)
 	}
 	isBeingRepaired := in.DeniedWrite == ""
-	if isBeingRepaired || (stored != nil && stored.Reaches(in.Release.Name, needed)) {
+	if isBeingRepaired || (stored != nil && in.LeadsAsNeeded(stored, needed)) {
 		return nil
 	}
 	return effect.NewWait(v1alpha2.ReasonForeignEndpoints,

@@ -4,10 +4,15 @@
 package world
 
 import (
+	"maps"
+	"slices"
 	"time"
+
+	corev1 "k8s.io/api/core/v1"
 
 	"github.com/countersign/countersign/api/v1alpha2"
 	"github.com/countersign/countersign/internal/workload/pruning"
+	"github.com/countersign/countersign/internal/workload/servicespec"
 )
 
 // A team can take a workload and its Service out of the Release, and keep both in its chart. The Service then continues as it would in a
@@ -33,6 +38,52 @@ type FormerWorkload struct {
 	UsesRecreate bool
 	// IsAvailable is true if the source has all its own Pods.
 	IsAvailable bool
+	// Services are those of its Services with a revision Service that have returned to the team, by name.
+	Services map[string]TeamService
+}
+
+// TeamService is what a Service reaches that has returned to its team.
+type TeamService struct {
+	Selector map[string]string
+	Ports    []corev1.ServicePort
+}
+
+// IsCopiedBy reports whether a revision Service reaches the same Pods and ports. Both can be nil.
+func (t *TeamService) IsCopiedBy(stored *StoredRevisionService) bool {
+	return t != nil && stored != nil && maps.Equal(stored.Selector, t.Selector) && servicespec.Hash(stored.Ports) == servicespec.Hash(t.Ports)
+}
+
+// TeamServiceFor returns the Service that a revision Service of the rollback target has to copy, or nil. The team's Service would reach
+// the target's backend too, so that backend has no Pods after the handover. Its callers then reach the team's Pods, as in plain Kubernetes.
+func (w *World) TeamServiceFor(needed RevisionService) *TeamService {
+	status := &w.Release.Status
+	target := status.RollbackRevision()
+	if target == nil || target.Label() != needed.Label || !slices.Contains(w.HandedOverSlots(status.Active), needed.Slot) {
+		return nil
+	}
+	isCandidate := status.Candidate != nil && status.Candidate.RevisionHash == needed.Label
+	isRestored := status.Switch.IsPatchingServices() && status.Switch.To.Label() == needed.Label
+	former := Find(w.FormerWorkloads, func(former *FormerWorkload) bool { return former.Slot == needed.Slot })
+	team, hasReturned := former.Services[needed.Listed]
+	if !hasReturned || isCandidate || isRestored {
+		return nil
+	}
+	return &team
+}
+
+// CallersReachTeam reports whether the revision Services of a slot lead to the team's Pods, so that no caller needs the slot's own.
+func (w *World) CallersReachTeam(of *v1alpha2.RevisionStatus, slot v1alpha2.Slot) (reach bool) {
+	for _, needed := range w.RevisionServicesOf(of) {
+		team := w.TeamServiceFor(needed)
+		if needed.Slot != slot || team == nil {
+			continue
+		}
+		if !team.IsCopiedBy(w.StoredRevisionService(needed)) {
+			return false
+		}
+		reach = true
+	}
+	return reach
 }
 
 // LosesItsBackend reports whether the next promotion removes a Service together with its workload, and the selector of its manifest

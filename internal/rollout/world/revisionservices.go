@@ -84,6 +84,8 @@ type StoredRevisionService struct {
 	ForeignEndpoints   string
 	StaleSlices        map[string]string
 	HasUnlabeledSlices bool
+	// HasInheritedLabels is as of a Preview.
+	HasInheritedLabels bool
 }
 
 // StoredRevisionService returns the object for a needed Service, or nil. The labels are compared too, because an author can search
@@ -99,6 +101,11 @@ func (s *StoredRevisionService) Reaches(release string, needed RevisionService) 
 	return maps.Equal(s.Selector, needed.Selector(release)) && servicespec.Hash(s.Ports) == servicespec.Hash(needed.Ports)
 }
 
+// LeadsAsNeeded is like Reaches, but also accepts the team's Pods after a handover.
+func (w *World) LeadsAsNeeded(stored *StoredRevisionService, needed RevisionService) bool {
+	return stored.Reaches(w.Release.Name, needed) || w.TeamServiceFor(needed).IsCopiedBy(stored)
+}
+
 // HostAliases returns the entries that lead the usual names to some revision Services. isComplete is false until Pods may use
 // all of them.
 func (w *World) HostAliases(needed []RevisionService) (aliases []corev1.HostAlias, isComplete bool) {
@@ -107,7 +114,7 @@ func (w *World) HostAliases(needed []RevisionService) (aliases []corev1.HostAlia
 		if stored == nil || stored.Terminating || len(stored.Addresses) == 0 {
 			return nil, false
 		}
-		if stored.HasOtherOwners || !stored.Reaches(w.Release.Name, service) {
+		if stored.HasOtherOwners || !w.LeadsAsNeeded(stored, service) {
 			return nil, false
 		}
 		domain := cmp.Or(w.ClusterDomain, hostaliases.DefaultClusterDomain)

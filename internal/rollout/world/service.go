@@ -137,6 +137,8 @@ type Preview struct {
 	Endpoints       Endpoints
 	// ForeignEndpoints as of a Service.
 	ForeignEndpoints string
+	// HasInheritedLabels is true if an earlier version of the operator has created it with the team's labels.
+	HasInheritedLabels bool
 }
 
 // Endpoints counts the endpoints of a Service that can get traffic, by the color of their Pods. For

@@ -72,6 +72,13 @@ func (m Metadata) WithoutEffect(withAll string, dryRun DryRun) (Metadata, error)
 	return m.only(kept), nil
 }
 
+// Required returns only the keys without which admission denies an object. Admission must accept the whole metadata.
+func (m Metadata) Required(dryRun DryRun) (Metadata, error) {
+	all := keysOf(slices.Sorted(maps.Keys(m.Labels)), slices.Sorted(maps.Keys(m.Annotations)))
+	required, _, err := m.requiredKeys(all, "", dryRun)
+	return m.only(required), err
+}
+
 // requiredKeys returns the keys without which admission denies the object, and the result of the dry run for them.
 func (m Metadata) requiredKeys(all []key, withAll string, dryRun DryRun) (required []key, baseline string, err error) {
 	required = all

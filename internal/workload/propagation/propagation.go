@@ -7,7 +7,7 @@
 //
 // A Pod inherits only from its Pod template, which is part of the revision. Admission controllers act on a Pod's labels, and the downward
 // API exposes them, so the labels of a Release or a Deployment never reach a Pod. A Pod that runs none of the template's code gets
-// its labels through Unselected.
+// its labels through Unselected. A Service inherits only what is Required, because monitoring finds its targets by these labels.
 package propagation
 
 import (
