@@ -33,6 +33,8 @@ type assignment struct {
 	knew [kindCount]int64
 	// deletedAt is the version of its deletion, or 0.
 	deletedAt int64
+	// followsTeam is true while the operator has routed it to the team's own Pods.
+	followsTeam bool
 }
 
 func aliasesIn(t *corev1.PodTemplateSpec) (aliases []alias) {
@@ -58,6 +60,14 @@ func selectsItsRevision(svc *corev1.Service) bool {
 		want[label] = cmp.Or(svc.Labels[label], "missing")
 	}
 	return maps.Equal(svc.Spec.Selector, want)
+}
+
+// followsHandover reports whether a revision Service selects the Pods of the team that has taken back its workload. Only a replaced
+// revision may call those.
+func (o *oracle) followsHandover(svc *corev1.Service) bool {
+	rel := o.sim.release()
+	isActive := rel != nil && rel.Status.Active != nil && rel.Status.Active.Label() == svc.Labels[v1alpha2.RevisionLabel]
+	return !isActive && maps.Equal(svc.Spec.Selector, map[string]string{"app": svc.Labels[v1alpha2.WorkloadLabel]})
 }
 
 // observeCalls checks I26 for each write.
@@ -94,6 +104,7 @@ func (o *oracle) observeRevisionService(r record, svc *corev1.Service) {
 	}
 	if isOperator(r.actor) {
 		o.assigned[a].knew = o.sim.operatorNamed(r.actor).run.knew
+		o.assigned[a].followsTeam = o.followsHandover(svc)
 	}
 
 	switch {
@@ -102,6 +113,7 @@ func (o *oracle) observeRevisionService(r record, svc *corev1.Service) {
 		if isOperator(r.actor) || isController(r.actor) {
 			o.outlivesItsCallers(r, a)
 		}
+	case isOperator(r.actor) && o.followsHandover(svc): // as the listed Service does
 	case isOperator(r.actor) && !maps.Equal(selectorIn(r.before), svc.Spec.Selector) && !selectsItsRevision(svc):
 		o.sim.violate("I26", "%s selects %v, which is not one workload of its revision", r.key, svc.Spec.Selector)
 	}
@@ -211,6 +223,11 @@ func (o *oracle) callersEndFirst(r record, d *appsv1.Deployment) {
 	if o.stopsFailedWorkload(r.actor, was) || o.readZeroFor(r.actor, workloadOf(d.Name)) {
 		return
 	}
+	for a, assigned := range o.assigned {
+		if assigned.followsTeam && assigned.workload == workloadOf(d.Name) && a.revision == labels[v1alpha2.RevisionLabel] {
+			return // its callers reach the team's Pods
+		}
+	}
 	if former := o.promoted[o.free]; former != nil && former.to.Label() == labels[v1alpha2.RevisionLabel] {
 		o.sim.seen.add("backends ended after their callers")
 	}
@@ -226,7 +243,7 @@ func (o *oracle) callersEndFirst(r record, d *appsv1.Deployment) {
 
 // isCurrent reports whether a Service has the address of an alias now, and leads to its revision.
 func (o *oracle) isCurrent(a alias) bool {
-	standsForIt := func(svc *corev1.Service) bool { return aliasOf(svc) == a && selectsItsRevision(svc) }
+	standsForIt := func(svc *corev1.Service) bool { return aliasOf(svc) == a && (selectsItsRevision(svc) || o.followsHandover(svc)) }
 	return slices.ContainsFunc(o.sim.revisionServices(), standsForIt)
 }
 
