@@ -90,7 +90,7 @@ END`, true)
 
 	digest := s.adopt(t, fieldsOf{
 		"serviceAccountName": "db-account",
-		"volumes":            []any{fieldsOf{"name": "data", "persistentVolumeClaim": fieldsOf{"claimName": "db-data"}}},
+		"volumes":            []any{fieldsOf{"name": "data", "persistentVolumeClaim": fieldsOf{"claimName": "db-data", "readOnly": true}}},
 	})
 	s.Await(t, "the adopted revision needs both objects", func(r *v1alpha2.Release) bool { return len(r.Status.RequiredObjects) == 2 })
 	awaitMarks(0)
