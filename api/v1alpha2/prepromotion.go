@@ -50,8 +50,8 @@ type PrePromotionJob struct {
 	// +optional
 	// +kubebuilder:validation:MaxLength=63
 	Container string `json:"container,omitempty"`
-	// skipInitContainers names the init containers that the command runs without, such as one that waits for this
-	// migration. Defaults to none.
+	// skipInitContainers names the init containers and sidecars that the command runs without, such as one that waits for
+	// this migration. Defaults to none.
 	// +optional
 	// +listType=set
 	// +kubebuilder:validation:MaxItems=16

@@ -11,8 +11,8 @@ const ScheduledAnnotation = "countersign.dev/scheduled"
 // before its first promotion, the operator resumes the CronJob if it is unchanged, or has earlier content again.
 const SuspendedAtAnnotation = "countersign.dev/suspended-at-generation"
 
-// NeverRestoreAnnotation lists the kinds that the user who adopted a workload may not create, with commas: ConfigMap, Secret or both. The
-// operator does not restore deleted objects of these kinds for the adopted Pods. Only the webhook writes it.
+// NeverRestoreAnnotation lists the kinds that the user who adopted a workload may not write, with commas. For the adopted Pods, the
+// operator restores no such ConfigMap or Secret, and marks no such claim or ServiceAccount. Only the webhook writes it.
 const NeverRestoreAnnotation = "countersign.dev/never-restore"
 
 // PausedByAnnotation names the deleted Release that has left a Deployment paused, or a CronJob suspended.

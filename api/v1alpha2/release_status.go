@@ -214,7 +214,7 @@ type ReleaseStatus struct {
 	// +listType=atomic
 	// +kubebuilder:validation:MaxItems=64
 	RequiredObjects []RequiredObject `json:"requiredObjects,omitempty"`
-	// keptObjects lists the required objects that the operator has annotated so that Helm or Argo CD does not prune them.
+	// keptObjects lists the required objects that the operator has annotated so that Helm, Argo CD or Flux does not prune them.
 	// An object that Helm has left behind for that reason stays in the list until a user deletes it.
 	KeptObjects []ObjectName `json:"keptObjects,omitempty" status:"internal"`
 	// formerReplicas has the last size of each workload that a switch has removed, by its name. If a rollback

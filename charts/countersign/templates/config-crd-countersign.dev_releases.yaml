@@ -1526,8 +1526,8 @@ spec:
                       type: string
                     skipInitContainers:
                       description: |-
-                        skipInitContainers names the init containers that the command runs without, such as one that waits for this
-                        migration. Defaults to none.
+                        skipInitContainers names the init containers and sidecars that the command runs without, such as one that waits for
+                        this migration. Defaults to none.
                       items:
                         maxLength: 63
                         type: string
