@@ -397,7 +397,7 @@ func (s reader) leaveAfterDeletion(t *testing.T) {
 
 	s.Apply(t, "dev", s.releaseManifest(t))
 	s.promoteVersion(t, "v2")
-	s.run(t, "dana", commandAfter(t, warning, "a countersign-release-owner then runs"))
+	s.run(t, "dana", commandAfter(t, warning, "a countersign-release-owner runs"))
 	s.applyDeployment(t, "v3")
 	s.awaitTraffic(t, "v3", 1)
 }
