@@ -93,6 +93,8 @@ type model struct {
 	config   map[v1alpha2.ConfigRef]string
 	copies   map[v1alpha2.ConfigRef]*world.Copy
 	services map[string]*service
+	// renewedSecret has the marks of cert-manager. It can be empty.
+	renewedSecret string
 	// unlisted is true while the ReleaseIndex has none of the Services, and full when
 	// it has no capacity for another.
 	unlisted, full bool

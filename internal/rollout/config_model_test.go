@@ -52,6 +52,10 @@ func (w *model) readConfig(s *world.World) {
 	s.Config.Wanted, s.Config.Missing = w.resolve(s.Spec)
 	s.RevisionHash = new(s.NewestRevision()).Hash()
 	_, s.Config.Live = configcopy.Split(s.Spec)
+	if w.renewedSecret != "" {
+		hash := w.config[v1alpha2.ConfigRef{Kind: v1alpha2.Secret, Name: w.renewedSecret}]
+		s.Secrets.Originals = map[string]configcopy.Secret{w.renewedSecret: {Hash: hash, Managed: true, UsualController: "cert-manager"}}
+	}
 	for _, ref := range slices.SortedFunc(maps.Keys(w.copies), func(a, b v1alpha2.ConfigRef) int { return cmp.Compare(a.Name, b.Name) }) {
 		s.Copies = append(s.Copies, *w.copies[ref])
 	}

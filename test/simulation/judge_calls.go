@@ -243,7 +243,9 @@ func (o *oracle) callersEndFirst(r record, d *appsv1.Deployment) {
 
 // isCurrent reports whether a Service has the address of an alias now, and leads to its revision.
 func (o *oracle) isCurrent(a alias) bool {
-	standsForIt := func(svc *corev1.Service) bool { return aliasOf(svc) == a && (selectsItsRevision(svc) || o.followsHandover(svc)) }
+	standsForIt := func(svc *corev1.Service) bool {
+		return aliasOf(svc) == a && (selectsItsRevision(svc) || o.followsHandover(svc))
+	}
 	return slices.ContainsFunc(o.sim.revisionServices(), standsForIt)
 }
 
