@@ -174,7 +174,7 @@ func (h savedReceipt) keyID(t *testing.T) string {
 func (s *shop) dryRunReceipt(t *testing.T, who, value string) savedReceipt {
 	t.Helper()
 	o, err := s.people[who].resource("releases", s.Namespace).Patch(framework.Context(), shopName, types.MergePatchType,
-		raw(t, annotations(vote(who, value))), metav1.PatchOptions{DryRun: dryRun})
+		raw(t, annotations(vote(who, value))), metav1.PatchOptions{DryRun: dryRun, FieldManager: "kubectl-annotate"})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -223,6 +223,7 @@ func (s *shop) askDirectly(t *testing.T, as, digest string) string {
 			},
 		},
 	}
+	review.Request.Options.Raw = raw(t, metav1.UpdateOptions{FieldManager: "kubectl-annotate"})
 	review.Request.Object.Raw, review.Request.OldObject.Raw = raw(t, now), raw(t, was)
 	client := &http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true}}} // as an attacker would
 	response, err := client.Post(s.Webhook.WebhookURL+webhook.Path, "application/json", bytes.NewReader(raw(t, review)))
