@@ -93,7 +93,8 @@ func (k *Keeper) recordWarning(ctx context.Context) error {
 	control := record.Control{Kind: record.ControlCapacity, Message: "The warning about the size limit has ended"}
 	if !c.HasBucket && !c.DropsUnsaved && c.isNearLimit(c.totalSize()) {
 		control.Limit = c.Limit
-		if control.WarnedSince = c.currentWarning().since; control.WarnedSince.IsZero() {
+		control.WarnedSince = c.currentWarning().since
+		if control.WarnedSince.IsZero() {
 			control.WarnedSince = c.Now().UTC().Truncate(time.Second)
 		}
 		control.Message = fmt.Sprintf("The records use over %d%% of their size limit. At the limit, promotions wait, but not before %s",

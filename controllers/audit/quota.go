@@ -49,7 +49,8 @@ func (q *quota) add(o *metav1.ObjectMeta) {
 	}
 	namespace := o.Labels[v1alpha2.RecordNamespaceLabel]
 	used := q.used[namespace]
-	if used.bytes += bytes; used.bytes > quotaBytes {
+	used.bytes += bytes
+	if used.bytes > quotaBytes {
 		used.overflowed = append(used.overflowed, record.Type(o.Labels[v1alpha2.RecordTypeLabel]))
 	}
 	q.used[namespace] = used

@@ -187,7 +187,8 @@ func disclose(content []byte, disclosures []Disclosure) ([]byte, error) {
 		own := map[string]string{}
 		for _, item := range listed {
 			standIn, _ := item.(string)
-			if own[standIn] = values[standIn]; own[standIn] == "" {
+			own[standIn] = values[standIn]
+			if own[standIn] == "" {
 				return nil, fmt.Errorf("it lacks the disclosure for %.300q", standIn)
 			}
 		}
