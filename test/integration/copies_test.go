@@ -98,7 +98,7 @@ func TestDryRunReceiptsAreMarked(t *testing.T) {
 		have := s.asStage().get(t, "releases/"+shopName)
 		want := have.DeepCopy()
 		vote("alice", digest)(want)
-		return change{verb: verb, have: have, want: want}
+		return change{verb: verb, have: have, want: want, manager: "kubectl-annotate"}
 	}
 	for _, verb := range changeVerbs {
 		t.Run("sec/26 by "+verb, func(t *testing.T) {

@@ -4,6 +4,7 @@
 package integration
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -27,6 +28,8 @@ type change struct {
 	verb        string
 	subresource string
 	have, want  *unstructured.Unstructured
+	// manager is the field manager. It can be empty.
+	manager string
 }
 
 var dryRun = []string{metav1.DryRunAll}
@@ -42,18 +45,18 @@ func (c change) send(ctx context.Context, r dynamic.ResourceInterface) (got *uns
 	}
 	switch c.verb {
 	case "update":
-		got, err = r.Update(ctx, c.want, metav1.UpdateOptions{DryRun: dryRun}, subresources...)
+		got, err = r.Update(ctx, c.want, metav1.UpdateOptions{DryRun: dryRun, FieldManager: c.manager}, subresources...)
 		return got, true, err
 	case "server-side apply":
 		got, err = r.Apply(ctx, c.want.GetName(), applied(c.want),
-			metav1.ApplyOptions{DryRun: dryRun, FieldManager: fixtureManager, Force: true}, subresources...)
+			metav1.ApplyOptions{DryRun: dryRun, FieldManager: cmp.Or(c.manager, fixtureManager), Force: true}, subresources...)
 		return got, true, err
 	}
 	kind, patch, err := c.patch()
 	if err != nil || patch == nil {
 		return nil, false, err
 	}
-	got, err = r.Patch(ctx, c.want.GetName(), kind, patch, metav1.PatchOptions{DryRun: dryRun}, subresources...)
+	got, err = r.Patch(ctx, c.want.GetName(), kind, patch, metav1.PatchOptions{DryRun: dryRun, FieldManager: c.manager}, subresources...)
 	return got, true, err
 }
 
