@@ -302,7 +302,7 @@ const (
 	// Next: set the strategy InPlace in the Release, or BlueGreen if two versions can run together. Break-glass still works.
 	// Run: kubectl edit release RELEASE -n NAMESPACE
 	ReasonStrategyRequired = "StrategyRequired"
-	// ReasonRenewalUndecided: a controller such as cert-manager renews a Secret, but its snapshot would keep the old values until they expire.
+	// ReasonRenewalUndecided: a controller such as cert-manager renews a Secret, but the Pods would keep the old values.
 	//
 	// On: Approved=False, Ready=False, Released=False, Stalled=True.
 	// Next: choose one of the lines in the message. Break-glass still works, and so does a renewal alone.

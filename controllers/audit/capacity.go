@@ -55,7 +55,8 @@ func (c *Chain) Capacity() world.Capacity {
 		return world.Capacity{}
 	}
 	c.mu.Lock()
-	size, isKnown := c.index.size, c.index.isComplete
+	size := c.index.size
+	isKnown := c.index.isComplete
 	c.mu.Unlock()
 
 	const full = "The cluster's audit trail has reached its size limit"

@@ -80,7 +80,8 @@ func (c *Chain) writeWithinQuota(ctx context.Context, r *record.Record) error {
 	bytes := len(line) + overhead
 	if used.bytes+bytes > quotaBytes {
 		r.Details = &record.Details{Time: r.Details.Time, Overflow: true}
-		r.By, r.UnknownPerson = nil, true // it also stands for the events of other users
+		r.By = nil // it also stands for the events of other users
+		r.UnknownPerson = true
 	}
 	return c.writeWithKeys(ctx, r, map[string]string{quotaAnnotation: fmt.Sprint(today, " ", bytes)})
 }

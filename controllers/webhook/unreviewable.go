@@ -87,7 +87,10 @@ func (e endpoint) allowUpkeep(req admission.Request, stored, sent objectParts) (
 		}
 		maps.DeleteFunc(own[i], func(key, _ string) bool { return !strings.Contains(key, v1alpha2.GroupVersion.Group+"/") })
 	}
-	oldLabels, newLabels, oldAnnotations, newAnnotations := own[0], own[1], own[2], own[3]
+	oldLabels := own[0]
+	newLabels := own[1]
+	oldAnnotations := own[2]
+	newAnnotations := own[3]
 	rollback := newAnnotations[v1alpha2.RollbackAnnotation]
 	changesRollback := rollback != oldAnnotations[v1alpha2.RollbackAnnotation]
 	for _, annotations := range own[2:] {

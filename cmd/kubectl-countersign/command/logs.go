@@ -123,7 +123,8 @@ func argumentsOf(flag *pflag.Flag) (arguments []string) {
 func selectJobPods(rel *v1alpha2.Release, _ string) (string, error) {
 	jobs := rel.Status.PrePromotionJobs
 	if len(jobs) == 0 {
-		return "", fmt.Errorf("Release %s has started no pre-promotion Job\nSee its state: %s", rel.Name, wording.PluginCommand(rel, "status"))
+		return "", fmt.Errorf("Release %s has started no pre-promotion Job\nSee its state: %s",
+			rel.Name, wording.PluginCommand(rel, "status"))
 	}
 	return labels.Set{v1alpha2.ReleaseLabel: rel.Name, v1alpha2.JobLabel: jobs[len(jobs)-1].Job.Name}.String(), nil
 }

@@ -211,7 +211,8 @@ func (r *Reconciler) handleJob(
 	i := slices.IndexFunc(stored, func(one hook.Stored) bool { return one.UID == string(metadata.UID) })
 	isStored := i >= 0
 	// An earlier version has stored such a hook. Storing a named one again could change the content of a revision.
-	lacksRun := isStored && stored[i].Ran && stored[i].Run == nil && hook.NeedsName(metadata) && !hook.IsNamed(refs, metadata.Name)
+	isUnnamed := hook.NeedsName(metadata) && !hook.IsNamed(refs, metadata.Name)
+	lacksRun := isStored && stored[i].Ran && stored[i].Run == nil && isUnnamed
 	if (!isStored || lacksRun) && hasJob(wanted, metadata.Name) {
 		job := &batchv1.Job{}
 		err := r.Live.Get(ctx, client.ObjectKeyFromObject(metadata), job)

@@ -23,9 +23,10 @@ func (o *Observer) readAccessModes(ctx context.Context, w *world.World) {
 		for _, name := range hazard.Claims(&workload.Template.Spec) {
 			key := client.ObjectKey{Namespace: w.Release.Namespace, Name: name}
 			q := question{kind: "PersistentVolumeClaim", name: name, version: w.RevisionHash, period: w.Now.Truncate(prunedMemory)}
-			modes, isKnown := o.Memory.accessModes.ask(ctx, o, w, q, func(ctx context.Context) ([]corev1.PersistentVolumeAccessMode, error) {
-				return o.getAccessModes(ctx, key)
-			})
+			modes, isKnown := o.Memory.accessModes.ask(ctx, o, w, q,
+				func(ctx context.Context) ([]corev1.PersistentVolumeAccessMode, error) {
+					return o.getAccessModes(ctx, key)
+				})
 			if !isKnown {
 				continue
 			}

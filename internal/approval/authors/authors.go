@@ -110,7 +110,7 @@ func (r Record) withoutRotators(writes Writes) Record {
 	receipts := writes.Objects.Receipts
 	hasOnlyRotated := func(name string) bool {
 		secret, wroteSecret := strings.CutPrefix(r.ChangedBy[name], string(v1alpha2.Secret)+" ")
-		return wroteSecret && slices.Contains(receipts.Secrets.Rotators, name) && !slices.Contains(writes.Spec.Writers.Names, name) &&
+		return wroteSecret && slices.Contains(receipts.Secrets.Rotators, name) && !slices.Contains(writes.Spec.Names, name) &&
 			receipts.rotatesWithoutAuthor(v1alpha2.ConfigRef{Kind: v1alpha2.Secret, Name: secret})
 	}
 	if slices.ContainsFunc(r.Names, hasOnlyRotated) {

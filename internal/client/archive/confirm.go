@@ -37,7 +37,8 @@ func Confirm(ctx context.Context, c client.Client, system, dir string, v *Verifi
 	export := record.Export{First: v.First, Last: v.Last, Head: v.Head}
 	patch, _ := json.Marshal(map[string]any{"data": export.Data()}) // it has only strings
 	confirmation := &corev1.ConfigMap{}
-	confirmation.Namespace, confirmation.Name = system, record.ExportConfigMap
+	confirmation.Namespace = system
+	confirmation.Name = record.ExportConfigMap
 	err := c.Patch(ctx, confirmation, client.RawPatch(types.MergePatchType, patch))
 	switch {
 	case apierrors.IsForbidden(err):

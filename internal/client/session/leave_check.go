@@ -251,7 +251,8 @@ func (s *Session) checkHandover(ctx context.Context, d *Departure) error {
 	}
 	for _, deployment := range app.ownDeployments {
 		hasPods := deployment.Spec.Replicas == nil || *deployment.Spec.Replicas > 0
-		startsBesideActivePods := hasPods && deployment.Spec.Paused && deployment.Spec.Strategy.Type != appsv1.RecreateDeploymentStrategyType
+		recreates := deployment.Spec.Strategy.Type == appsv1.RecreateDeploymentStrategyType
+		startsBesideActivePods := hasPods && deployment.Spec.Paused && !recreates
 		if err := s.checkPodStarts(ctx, deployment, deployment.Spec.Template, startsBesideActivePods); err != nil {
 			return err
 		}
@@ -270,7 +271,8 @@ func (s *Session) checkPermissionsToLeave(ctx context.Context, d *Departure) err
 	need := func(isNeeded bool, group, resource string, verbs ...string) {
 		for _, verb := range verbs {
 			if isNeeded {
-				needed = append(needed, authorizationv1.ResourceAttributes{Namespace: s.Namespace, Group: group, Resource: resource, Verb: verb})
+				needed = append(needed,
+					authorizationv1.ResourceAttributes{Namespace: s.Namespace, Group: group, Resource: resource, Verb: verb})
 			}
 		}
 	}

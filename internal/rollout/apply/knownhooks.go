@@ -34,7 +34,9 @@ func KnownHooks(w *world.World) *v1alpha2.KnownHooks {
 		digests = append(digests, status.RolledBack.Digest)
 	}
 
-	jobRefs, immediate, images := sets.New[string](), sets.New[string](), sets.New[string]()
+	jobRefs := sets.New[string]()
+	immediate := sets.New[string]()
+	images := sets.New[string]()
 	runs := unnamedRuns(w)
 	for _, digest := range digests {
 		stored := w.StoredRevision(digest)

@@ -109,6 +109,7 @@ func isRenewal(in *world.World, active *v1alpha2.ActiveStatus) bool {
 	isUnchanged := func(wanted, promoted v1alpha2.ConfigSnapshot) bool {
 		return wanted == promoted || (wanted.Kind == v1alpha2.Secret && wanted.Original() == promoted.Original())
 	}
-	return active != nil && active.SpecHash == in.SpecHash && slices.Equal(active.Sources, in.SourceVersions()) &&
-		slices.EqualFunc(in.Config.Wanted, active.Config, isUnchanged) && !slices.Equal(in.Config.Wanted, active.Config)
+	hasSameManifests := active != nil && active.SpecHash == in.SpecHash && slices.Equal(active.Sources, in.SourceVersions())
+	return hasSameManifests && slices.EqualFunc(in.Config.Wanted, active.Config, isUnchanged) &&
+		!slices.Equal(in.Config.Wanted, active.Config)
 }

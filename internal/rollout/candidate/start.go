@@ -132,7 +132,8 @@ func (c *Candidate) noteStartedCode() {
 		return claim.Role == colors.Candidate && slices.ContainsFunc(slices.Collect(maps.Values(claim.Replicas)), isPositive)
 	})
 	wasActive := c.RolledBack != nil && c.RolledBack.RevisionHash == cand.RevisionHash
-	cand.HasRun = hasPods || getsPods || wasActive || c.OwnJobs() != nil || len(cand.StartedWorkloads) > 0
+	hasOtherPods := c.OwnJobs() != nil || len(cand.StartedWorkloads) > 0
+	cand.HasRun = hasPods || getsPods || wasActive || hasOtherPods
 }
 
 func isPositive(replicas int32) bool { return replicas > 0 }

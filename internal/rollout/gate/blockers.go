@@ -117,7 +117,8 @@ func (g *Gate) waitForListedJobs() *effect.Wait {
 		if _, hasArrived := g.in.Spec.Hooks[use.JobRef.Name]; !hasArrived && !use.JobRef.Optional && !g.candidate.IsReinstating() {
 			const problem = "Job %s to be created (apply the manifests again, correct the jobRef, or mark it as optional)"
 			return effect.NewWait(v1alpha2.ReasonObjectMissing, problem, use.JobRef.Name).By(v1alpha2.ActorAuthors).
-				Advise("If your manifests have no such jobRef, remove it: kubectl edit release %s -n %s", g.in.Release.Name, g.in.Release.Namespace)
+				Advise("If your manifests have no such jobRef, remove it: kubectl edit release %s -n %s",
+					g.in.Release.Name, g.in.Release.Namespace)
 		}
 	}
 	return nil

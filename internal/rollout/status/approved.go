@@ -44,7 +44,7 @@ func (r *report) approvedCondition() condition {
 			"The candidate was rolled back, so approvals cannot promote it again. status.history has its approvers")
 	case r.Gate.Output().FirstWait(effect.Blocker) != nil && !r.keepsReasonOfVerdict():
 		return conditionFalse(cand.AwaitedDecision,
-			text.Sentences("Approvals cannot promote the candidate until the team has decided what the condition Stalled asks for", r.breakGlassMessage()))
+			text.Sentences("Approvals cannot promote the candidate before its team has made a decision", r.breakGlassMessage()))
 	case r.Gate.PromotionReason() == v1alpha2.SwitchBreakGlass:
 		request := r.Gate.BreakGlass
 		return conditionTrue(v1alpha2.ReasonBreakGlass,

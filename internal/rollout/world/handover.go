@@ -50,7 +50,8 @@ type TeamService struct {
 
 // IsCopiedBy reports whether a revision Service reaches the same Pods and ports. Both can be nil.
 func (t *TeamService) IsCopiedBy(stored *StoredRevisionService) bool {
-	return t != nil && stored != nil && maps.Equal(stored.Selector, t.Selector) && servicespec.Hash(stored.Ports) == servicespec.Hash(t.Ports)
+	return t != nil && stored != nil && maps.Equal(stored.Selector, t.Selector) &&
+		servicespec.Hash(stored.Ports) == servicespec.Hash(t.Ports)
 }
 
 // TeamServiceFor returns the Service that a revision Service of the rollback target has to copy, or nil. The team's Service would reach
