@@ -149,7 +149,7 @@ func TestLeaveChecksFirst(t *testing.T) {
 			pod := object(t, "apiVersion: v1\nkind: Pod\nmetadata: {name: probe}\nspec: {containers: [{name: app, image: app}]}")
 			_, err := s.admin.resource("pods", s.Namespace).Create(framework.Context(), pod, metav1.CreateOptions{DryRun: dryRun})
 			if wantsRules != (err != nil) {
-				return fmt.Errorf("a Pod without a Release gets: %v", err)
+				return fmt.Errorf("a Pod without a Release gets: %q", text(err))
 			}
 			return nil
 		})
