@@ -170,7 +170,7 @@ func TestServicesOfAChart(t *testing.T) {
 			"{apiVersion: v1, kind: Service, metadata: {name: %s, namespace: %s}, spec: {selector: {app: shop}, ports: [{port: 90, targetPort: 8080}], %s}}", name, s.Namespace, more)))
 	}
 	rel := s.Promote(t, "v1", withEdits(set("spec.services", []any{fieldsOf{"name": "shop"}, fieldsOf{"name": "peers"}}),
-		set("spec.template.metadata.labels", fieldsOf{"app": "shop"})))
+		set("spec.template.metadata.labels", fieldsOf{"app": "shop"}), set("spec.strategy", "BlueGreen")))
 	s.awaitService(t, "peers", "blue 90:8080 map[app:shop]")
 	s.awaitService(t, "shop-preview", "blue 90:8080 map[app:shop]")
 	if ip := s.serviceNamed(t, "peers-preview").Spec.ClusterIP; ip != corev1.ClusterIPNone {
