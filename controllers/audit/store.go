@@ -116,7 +116,7 @@ func (k *Keeper) dropExported(ctx context.Context) error {
 	if len(x.entries) == 0 || x.entries[0].number > through {
 		return nil
 	}
-	// This also limits an announced drop, because versions up to 0.5.0 announced records that nobody had saved.
+	// This also limits an announced drop, because versions up to 0.5.0 announced unsaved records.
 	exported, err := k.exportedThrough(ctx, x.entries[0].number)
 	if err != nil || exported == 0 {
 		return err

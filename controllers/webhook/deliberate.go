@@ -20,7 +20,7 @@ import (
 // session, so it does not depend on the name of their binary. A user who gives another tool such a name can only speak for themselves.
 var deliberateManagers = []string{"kubectl-annotate", "kubectl-countersign"}
 
-// isDeliberate reports whether a request can speak for its user. A manifest cannot, because somebody else may have written it.
+// isDeliberate reports whether a request can speak for its user. A manifest cannot, because another user may have written it.
 func isDeliberate(req admission.Request) bool {
 	return req.Operation == admissionv1.Update && slices.Contains(deliberateManagers, fieldManagerOf(req))
 }

@@ -18,7 +18,7 @@ import (
 	"github.com/countersign/countersign/internal/approval/receipt"
 )
 
-// signDeletion stores who deletes a policy. Without isFromAPIServer, the AuditRecord names nobody.
+// signDeletion stores who deletes a policy. Without isFromAPIServer, the AuditRecord names no user.
 func (w *PolicyWebhook) signDeletion(ctx context.Context, req admission.Request) error {
 	if !isFromAPIServer(ctx) {
 		return nil

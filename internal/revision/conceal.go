@@ -22,7 +22,7 @@ import (
 	"github.com/countersign/countersign/internal/revision/digest"
 )
 
-// Helm's checksums and kustomize's name suffixes are unkeyed hashes of Secrets, with which anybody can test a guess. The text behind a
+// Helm's checksums and kustomize's name suffixes are unkeyed hashes of Secrets, with which an attacker can test a guess. The text behind a
 // digest goes into the audit trail, so it has a stand-in for each of them, and for each hash that follows from them.
 //
 // Only the ControllerRevision has the disclosures, which Pods and approvers need. Its readers verify them without a key, as in
@@ -169,7 +169,7 @@ func isGeneratedSecretName(object jsonObject, parent, member, value string) bool
 const maxDisclosedBytes = validation.DNS1123SubdomainMaxLength
 
 // disclose returns the JSON of a revision with its real values. Each stand-in needs its disclosure, because Pods would otherwise
-// use an object with the name of the stand-in, which anybody could create.
+// use an object with the name of the stand-in, which an attacker could create.
 func disclose(content []byte, disclosures []Disclosure) ([]byte, error) {
 	values := map[string]string{}
 	for _, disclosure := range disclosures {

@@ -107,7 +107,7 @@ func (p *plugin) leave(ctx context.Context, s *session.Session, applications []c
 	return errors.Join(failures...)
 }
 
-// confirmDepartures asks once for all applications. Even a script has to confirm a version that nobody has approved.
+// confirmDepartures asks once for all applications. Even a script has to confirm an unapproved version.
 func (p *plugin) confirmDepartures(departures []*session.Departure) error {
 	startsUnapprovedVersion := false
 	for _, departure := range departures {

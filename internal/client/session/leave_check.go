@@ -48,7 +48,7 @@ type Departure struct {
 }
 
 // StartsUnapprovedVersion reports whether the team's objects differ from the version that serves. CheckLeave accepts that only after
-// an uninstallation, because nobody can approve them then.
+// an uninstallation, because no approver can approve them then.
 func (d *Departure) StartsUnapprovedVersion() bool {
 	return d.Release != nil && whyNotLeave(d.Release) != nil
 }

@@ -180,7 +180,7 @@ func changedObject(status *v1alpha2.ReleaseStatus) string {
 	return ""
 }
 
-// deleteStandIn also works after a timeout. Helm would refuse to take over a Release that it has not created. standIn can be nil.
+// deleteStandIn also works after a timeout. Helm does not take over a Release that it has not created. standIn can be nil.
 func (s *Session) deleteStandIn(ctx context.Context, standIn *v1alpha2.Release) error {
 	if standIn == nil {
 		return nil

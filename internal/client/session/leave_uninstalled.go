@@ -93,7 +93,7 @@ func (s *Session) handOverOperatorsWorkloads(ctx context.Context, app *leavingAp
 }
 
 // deleteLeftovers deletes what an uninstalled operator would have deleted. Most of it also has the namespace as an owner, so
-// Kubernetes would keep it. It harms nobody, so the command succeeds even if the user may not delete it.
+// Kubernetes would keep it. It is harmless, so the command succeeds even if the user may not delete it.
 func (s *Session) deleteLeftovers(ctx context.Context, app *leavingApplication, _ func(string)) error {
 	var results []error
 	for _, svc := range app.generatedServices {

@@ -43,7 +43,7 @@ func KnownHooks(w *world.World) *v1alpha2.KnownHooks {
 		if stored == nil {
 			continue
 		}
-		if digest != status.AdoptedDigest { // nobody has approved the entries of that revision
+		if digest != status.AdoptedDigest { // the entries of that revision are unapproved
 			immediate.Insert(stored.Spec.ImmediateHooks...)
 			for _, use := range (*v1alpha2.ReleaseSpec)(&stored.Spec).HookUses() {
 				jobRefs.Insert(use.JobRef.Name)

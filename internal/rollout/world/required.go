@@ -36,7 +36,7 @@ type Dependency struct {
 
 // NeededObjects lists what the serving Pods and the rollback target need, and what may get the marks of package pruning.
 //
-// Nobody has approved what adopted Pods name, which can be the objects of other teams. So such an object counts only if the user who
+// No approval covers what adopted Pods name, which can be the objects of other teams. So such an object counts only if the user who
 // adopted the Pods could mark it too. The ReplicaSets show these objects before the operator has stored the adopted revision, and
 // also if a workload joins a Release later.
 func (w *World) NeededObjects(status *v1alpha2.ReleaseStatus) (needed []ObjectName) {
