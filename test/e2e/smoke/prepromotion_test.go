@@ -54,9 +54,9 @@ func TestStepTimeoutHaltsCandidate(t *testing.T) {
 	app := newApp(t, framework.AppOptions{})
 	app.Promote(t, "v1", withStep(successfulStep))
 
-	// Without arguments, the container serves until the kubelet kills it. The message quotes its last log line.
+	// Without arguments, the container serves until the kubelet kills it.
 	deployAndApprove(t, app, "v2", withStep(step{args: "[]", timeoutSeconds: 15, gracePeriodSeconds: 1}))
-	expectHalt(t, app, v1alpha2.ReasonJobFailed, "did not finish within job.timeoutSeconds", "draining for")
+	expectHalt(t, app, v1alpha2.ReasonJobFailed, "did not finish within job.timeoutSeconds", "kubectl logs")
 }
 
 // TestDeletedStepRunsAgain deletes the Pod of a step that exits with code 0 on SIGTERM, which must not count as success.
