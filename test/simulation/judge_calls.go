@@ -67,7 +67,8 @@ func selectsItsRevision(svc *corev1.Service) bool {
 func (o *oracle) followsHandover(svc *corev1.Service) bool {
 	rel := o.sim.release()
 	isActive := rel != nil && rel.Status.Active != nil && rel.Status.Active.Label() == svc.Labels[v1alpha2.RevisionLabel]
-	return !isActive && maps.Equal(svc.Spec.Selector, map[string]string{"app": svc.Labels[v1alpha2.WorkloadLabel]})
+	isOfTeam := func(name string) bool { return maps.Equal(svc.Spec.Selector, ownSelector(name)) }
+	return !isActive && (isOfTeam(svc.Labels[v1alpha2.WorkloadLabel]) || isOfTeam(aliasOf(svc).service))
 }
 
 // observeCalls checks I26 for each write.
