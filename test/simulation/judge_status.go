@@ -7,9 +7,11 @@ import (
 	"cmp"
 	"maps"
 	"reflect"
+	"slices"
 	"strings"
 	"time"
 
+	appsv1 "k8s.io/api/apps/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/countersign/countersign/api/v1alpha2"
@@ -220,7 +222,12 @@ func (o *oracle) halted(was, now *v1alpha2.ReleaseStatus) {
 		return
 	}
 	o.sim.seen.add("candidates halted")
-	if c.Halted.Reason == v1alpha2.ReasonProgressDeadlineExceeded && had.TestTime != nil {
+	// A new in-place workload starts only after the approval, so the candidate then waits for its Pods.
+	awaitsPods := slices.ContainsFunc(o.sim.deployments(), func(d *appsv1.Deployment) bool {
+		isNew := slices.Contains(had.StartedWorkloads, d.Labels[v1alpha2.InPlaceLabel])
+		return isNew && d.Status.ReadyReplicas < *d.Spec.Replicas
+	})
+	if c.Halted.Reason == v1alpha2.ReasonProgressDeadlineExceeded && had.TestTime != nil && !awaitsPods {
 		o.sim.violate("I15", "a candidate that waits for people is halted: %s", c.Halted.Message)
 	}
 }
