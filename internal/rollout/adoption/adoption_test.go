@@ -13,6 +13,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha2"
 	"github.com/countersign/countersign/internal/revision/speccheck"
+	"github.com/countersign/countersign/internal/revision/hostaliases"
 	"github.com/countersign/countersign/internal/rollout/adoption"
 	"github.com/countersign/countersign/internal/rollout/candidate"
 	"github.com/countersign/countersign/internal/rollout/colors"
@@ -134,6 +135,10 @@ func TestCopyingTheAdoptedDeployment(t *testing.T) {
 		{"it is missing", BlueGone, deploys},
 		{"somebody changed it", BlueChanged, deploys},
 		{"it has another revision", func(p *Case) { p.Blue.RevisionHash = "r0" }, deploys},
+		{"it calls an address that its revision Service has lost", func(p *Case) {
+			p.Blue.Template.Labels = map[string]string{v1alpha2.ColorLabel: "blue"}
+			hostaliases.Set(&p.Blue.Template, []corev1.HostAlias{{IP: "10.96.0.3", Hostnames: []string{"shop"}}})
+		}, "SetHostAliases(blue), event RestartStarted"},
 		{"it is terminating", BlueTerminating, NoEffect},
 		{"it is foreign", BlueForeign, "block AdoptedUnusable"},
 		{"its color has traffic", All(BlueChanged, func(p *Case) { p.Services[0].Endpoints.Blue = 1 }), NoEffect},

@@ -67,7 +67,8 @@ func ClaimCopy(
 func deployCopy(s Deployments, out *effect.Output, claim colors.Claim, allowance Allowance) (Deployments, colors.Claim) {
 	environment := s.in.EnvironmentFor(s.workloadsOfCopy(), claim.Color)
 	content := colors.Content{Revision: &s.firstRollbackTarget.Revision, Label: s.Status.RevisionHash}
-	obstacle := colors.Prepare(s.in, out, environment, content.Config, content.RevisionServices(claim.Color))
+	services := content.RevisionServices(claim.Color)
+	obstacle := colors.Prepare(s.in, out, environment, content.Config, services)
 	if obstacle == colors.Foreign {
 		out.Block(v1alpha2.ReasonAdoptedUnusable,
 			"Deployment %s blocks the copy of the adopted Deployment %s, because it does not belong to this Release",
@@ -89,6 +90,9 @@ func deployCopy(s Deployments, out *effect.Output, claim colors.Claim, allowance
 		s.Status.CopyTemplateHash = ""
 		claim.Outdated = environment
 		claim.Content = content
+	} else if !s.in.HasCurrentAliases(environment, services) {
+		out.UpdateHostAliases(environment, services)
+		claim.Replicas = nil // a Deployment gets one write in a decision
 	}
 	return s, claim
 }
