@@ -12,8 +12,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/countersign/countersign/api/v1alpha2"
-	"github.com/countersign/countersign/internal/revision/speccheck"
 	"github.com/countersign/countersign/internal/revision/hostaliases"
+	"github.com/countersign/countersign/internal/revision/speccheck"
 	"github.com/countersign/countersign/internal/rollout/adoption"
 	"github.com/countersign/countersign/internal/rollout/candidate"
 	"github.com/countersign/countersign/internal/rollout/colors"
