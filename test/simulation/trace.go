@@ -4,6 +4,7 @@
 package simulation
 
 import (
+	"encoding/json"
 	"fmt"
 	"maps"
 	"runtime/debug"
@@ -86,7 +87,8 @@ func digestOf(o client.Object) string {
 	case *v1alpha2.Release:
 		return releaseLine(o)
 	case *v1alpha2.ApprovalPolicy:
-		return fmt.Sprintf("rules %v valid %s persons %d freeze %t windows %t breakGlass %t %s %v", o.Spec.Rules,
+		rules, _ := json.Marshal(o.Spec.Rules) // %v would print the addresses of their pointers
+		return fmt.Sprintf("rules %s valid %s persons %d freeze %t windows %t breakGlass %t %s %v", rules,
 			o.Spec.ValidFor.Duration, len(o.Spec.People), o.Spec.ChangeFreeze != nil, o.Spec.Windows != nil, o.Spec.BreakGlass != nil,
 			o.Spec.UnknownAuthorPolicy, o.Spec.Adoptions)
 	case *appsv1.Deployment:
