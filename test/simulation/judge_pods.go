@@ -86,7 +86,9 @@ func (o *oracle) activated(revision *v1alpha2.RevisionStatus) {
 }
 
 func (o *oracle) noteIfPromoted(p *corev1.Pod, revision *v1alpha2.RevisionStatus) {
-	isInItsSlot := p.Labels[v1alpha2.InPlaceLabel] != "" || p.Labels[v1alpha2.ColorLabel] == string(revision.Color)
+	isBlueGreen := func(name string) bool { return o.everOffered[revision.Digest].blueGreen[name] != "" }
+	isInPlace := p.Labels[v1alpha2.InPlaceLabel] != "" && !slices.ContainsFunc(workloadNamesOf(p.Labels["app"]), isBlueGreen)
+	isInItsSlot := isInPlace || p.Labels[v1alpha2.ColorLabel] == string(revision.Color)
 	if o.promotedAt[p.Name] == 0 && p.DeletionTimestamp == nil && isInItsSlot && o.runsContentOf(p, revision.Digest) {
 		o.promotedAt[p.Name] = o.sim.server.version
 	}
