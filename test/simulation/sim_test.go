@@ -32,6 +32,7 @@ const (
 
 // regressionSeeds have failed in a long run.
 var regressionSeeds = []uint64{
+	78,  // The Service of an absent workload matches a leftover Deployment, and a cleanup is denied (I13).
 	135, // A hook returns after a rollback to the adopted revision (I6).
 	210, // A Service gets other ports while the Pods of a rolled-back candidate still run (I21).
 	247, // A new Release lists a CronJob that an earlier one has left suspended (I19).

@@ -99,7 +99,9 @@ func (a *Actor) Do(ctx context.Context, rel *v1alpha2.Release, actions []effect.
 func isIndependent(action effect.Action) bool {
 	switch action := action.(type) {
 	case effect.Delete:
-		return action.Kind == effect.Pod
+		return action.Kind == effect.Pod || action.IsCleanup
+	case effect.MarkConfig:
+		return action.Unused
 	case effect.AlignSelector, effect.DisownFields, effect.StoreRevision, effect.RestoreOriginal, effect.Scale, effect.Restart,
 		effect.RotateSecret, effect.ApplyInPlace, effect.ShowPods, effect.RunOnce, effect.NarrowBudget, effect.InheritMetadata,
 		effect.EndDeferral, effect.TerminatePod, effect.UnroutePod, effect.TakeBackService, effect.ChangeNodePorts, effect.SetPodRole,

@@ -501,6 +501,16 @@ func TestRefusedControllerRevisionDoesNotStopTheDeployment(t *testing.T) {
 	}
 }
 
+func TestARefusedCleanupDoesNotStopTheDeployment(t *testing.T) {
+	c := newCluster(t)
+	c.refuse = apierrors.NewForbidden(schema.GroupResource{}, "", errors.New("another policy"))
+	unused := effect.Delete{Ref: effect.Ref{Kind: effect.ControllerRevision, Name: "old", UID: "1"}, IsCleanup: true}
+	err := c.carry(release(), unused, effect.ApplyDeployment{Slot: greenSlot})
+	if !act.IsDenied(err) || !slices.Contains(c.writes, "create shop-green") {
+		t.Errorf("it wrote %v, and returned %v", c.writes, err)
+	}
+}
+
 // The operator removes an annotation only if its value has not changed. Other changes do not
 // matter.
 func TestRemoveAnnotations(t *testing.T) {

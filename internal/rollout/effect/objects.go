@@ -36,6 +36,8 @@ type Delete struct {
 	Now bool
 	// ByScaling leaves a Pod to its ReplicaSet, which ends it first when it gets fewer replicas.
 	ByScaling bool
+	// IsCleanup is true if no later write needs the object to be gone, so that a denial delays none of them.
+	IsCleanup bool
 	// Because is the reason for this write, which the debug log shows.
 	Because string
 }
@@ -73,6 +75,11 @@ func CopyRef(c world.Copy) Ref {
 // Delete deletes an object, but not a newer one with the same name.
 func (o *Output) Delete(kind, name, uid, because string) {
 	o.Do(Delete{Kind: kind, Name: name, UID: uid, Because: because})
+}
+
+// CleanUp deletes an object that the Release no longer needs.
+func (o *Output) CleanUp(ref Ref, because string) {
+	o.Do(Delete{Ref: ref, IsCleanup: true, Because: because})
 }
 
 // InstanceRef refers to a Deployment or CronJob of the Release, whatever has changed in it.

@@ -21,7 +21,7 @@ func (u *Planner) deleteJobs() {
 		case job.PrePromotionJob != "":
 			u.deletePrePromotionJobIfUnused(&job)
 		case !u.keepsJob(job):
-			u.out.Delete(effect.Job, job.Name, job.UID, "the Release no longer needs the Job of this check")
+			u.out.CleanUp(effect.Ref{Kind: effect.Job, Name: job.Name, UID: job.UID}, "the Release no longer needs the Job of this check")
 		}
 	}
 }

@@ -23,7 +23,7 @@ func deleteRevisions(in *world.World, out *effect.Output, keep []string, hasActi
 		restoreMayNeedIt := mayBeFromBackup && !hasActive
 		isNeeded := isKept || restoreMayNeedIt
 		if object.Invalid || !isNeeded {
-			out.Delete(effect.ControllerRevision, object.Name, object.UID,
+			out.CleanUp(effect.Ref{Kind: effect.ControllerRevision, Name: object.Name, UID: object.UID},
 				"the status does not name this revision, or its data is invalid")
 		}
 	}

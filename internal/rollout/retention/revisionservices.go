@@ -45,7 +45,7 @@ func deleteUnusedRevisionServices(in *world.World, out *effect.Output, status *v
 		runsRevision := func(d *world.Instance) bool { return d.RevisionHash == svc.Label }
 		isInDeployment := in.InColors(v1alpha2.Blue, v1alpha2.Green).Any(runsRevision)
 		if !svc.Terminating && !isInDeployment && !hasLabel(status, svc.Label) && len(podsWithLabel(in, svc.Label)) == 0 {
-			out.Delete(effect.Service, svc.Name, svc.UID, "no revision and no Pod uses this revision Service")
+			out.CleanUp(effect.Ref{Kind: effect.Service, Name: svc.Name, UID: svc.UID}, "no revision and no Pod uses this revision Service")
 		}
 	}
 }

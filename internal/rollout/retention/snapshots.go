@@ -57,7 +57,7 @@ func deleteUnusedCopies(in *world.World, out *effect.Output, status *v1alpha2.Re
 		switch {
 		case have.Foreign || used.Has(have.ConfigRef):
 		case have.Unused:
-			out.Do(effect.Delete{Ref: effect.CopyRef(have), Because: "no revision uses this snapshot"})
+			out.CleanUp(effect.CopyRef(have), "no revision uses this snapshot")
 		default:
 			out.Do(effect.MarkConfig{ConfigRef: have.ConfigRef, ResourceVersion: have.ResourceVersion, Unused: true})
 		}

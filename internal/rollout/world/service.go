@@ -218,8 +218,18 @@ func (w *World) ColorIsInUse(c v1alpha2.Color) bool {
 }
 
 func (w *World) ServiceReaches(svc *Service, c v1alpha2.Color) bool {
+	if !svc.Exists || w.isLeftToTheTeam(svc) {
+		return false
+	}
 	selectsColor := svc.Color == c && !w.hasOutdatedSelector(svc)
-	return svc.Exists && (selectsColor || svc.Endpoints.Of(c) > 0 || w.InColors(c).Any(svc.matchesPodsOf))
+	return selectsColor || svc.Endpoints.Of(c) > 0 || w.InColors(c).Any(svc.matchesPodsOf)
+}
+
+// isLeftToTheTeam reports whether the operator never writes the selector of a Service, because its optional workload is absent.
+// A candidate that waited for its traffic to leave would wait forever.
+func (w *World) isLeftToTheTeam(svc *Service) bool {
+	isNeeded := v1alpha2.HasService(w.Spec.Written.Services, svc.Name) || w.Release.Status.Active.Reserves(svc.Name)
+	return !isNeeded && svc.Owner == "" && svc.Color == "" && svc.ReservedFor == ""
 }
 
 // hasOutdatedSelector reports whether a Service has kept its selector from an earlier revision, and was then listed again. That selector
