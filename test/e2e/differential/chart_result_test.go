@@ -98,6 +98,7 @@ func (r *result) explain(f finding) *difference {
 		events:         r.events,
 		isListed:       r.evidence[f.judge].isListed(f.object),
 		isAdoption:     r.change.verb == adopt,
+		isHelmRollback: r.change.verb == rollback,
 		forgetsRelease: r.change.forgetful,
 		wasDropped:     r.before[f.object] != nil && r.plainBefore[f.object] == nil,
 		isNew:          r.before[f.object] == nil || r.before.isLeftOver(f.object),

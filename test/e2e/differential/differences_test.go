@@ -35,7 +35,7 @@ type situation struct {
 	// events has the messages of the Release's warning events.
 	events string
 
-	usesHelm3, onlyLateWorkloadIsBroken, rollsBackWithHelm3, freesNodePort, isRolloutVerb, hookIsNew, isAdoption bool
+	usesHelm3, onlyLateWorkloadIsBroken, rollsBackWithHelm3, freesNodePort, isRolloutVerb, hookIsNew, isAdoption, isHelmRollback bool
 	// forgetsRelease is true if a change of the chart calls for a change of the Release, which the team does not make.
 	forgetsRelease bool
 	// wasDropped is true if an earlier upgrade has removed the finding's object from the chart.
@@ -184,6 +184,28 @@ var knownDifferences = []difference{
 		workaround: "List the workload and its Service in the Release again.",
 		matches: func(f finding, s situation) bool {
 			return f.judge == after && strings.HasPrefix(f.object, "Service ") && s.forgetsRelease && s.wasDropped && !f.isSilent(s.told)
+		},
+	},
+	{
+		id:    "unlisted-workload",
+		title: "Workloads that the Release does not list",
+		cause: "A policy that denies unmanaged workloads lets only approved Pods run. " +
+			"If an upgrade adds a workload to the chart but not to the Release, Helm succeeds with a warning, and that workload gets no Pods.",
+		warning:    "Otherwise, it cannot run (ApprovalPolicy",
+		workaround: "List the workload and its Service in the Release.",
+		matches: func(f finding, s situation) bool {
+			return f.judge == after && f.impact == unavailable && s.forgetsRelease && s.isNew && !f.isSilent(s.told)
+		},
+	},
+	{
+		id:    "hook-config",
+		title: "helm rollback with a ConfigMap or Secret that is a hook",
+		cause: "`helm rollback` does not restore an object that is a `pre-upgrade` hook, so plain Kubernetes runs the earlier code with the newer data. " +
+			"That combination has no approval. The operator restores the whole earlier revision, with its data.",
+		warning:    "Its Pods then have the earlier data of",
+		workaround: "To keep the newer data, upgrade to the earlier image instead, and approve that candidate.",
+		matches: func(f finding, s situation) bool {
+			return f.judge == after && s.isHelmRollback && differsOnlyInData(f.details) && !f.isSilent(s.told)
 		},
 	},
 	{
@@ -362,6 +384,8 @@ func TestADifferenceNeedsItsSituationAndItsWarnings(t *testing.T) {
 		"listed-service":      {finding{judge: after, object: "Service shop", details: []string{onlyWithCountersign}}, situation{forgetsRelease: true, isListed: true}},
 		"removed-service":     {finding{judge: leftByHelm, object: "Service shop"}, situation{}},
 		"rolled-back-service": {finding{judge: after, object: "Service api"}, situation{forgetsRelease: true, wasDropped: true}},
+		"unlisted-workload":   {finding{judge: after, object: "Deployment api", impact: unavailable}, situation{forgetsRelease: true, isNew: true}},
+		"hook-config":         {finding{judge: after, object: "ConfigMap shop", details: []string{"ConfigMap shop: VERSION"}}, situation{isHelmRollback: true}},
 		"shared-service":      {finding{judge: after, object: "Service metrics", details: []string{"* target of port 80/TCP"}}, situation{}},
 		"kept-dependency":     {finding{judge: gone, object: "ServiceAccount shop"}, situation{wasDropped: true}},
 		"adopted-cronjob":     {finding{judge: waiting, object: "CronJob report"}, situation{isAdoption: true}},
