@@ -114,7 +114,10 @@ func (w *Webhook) receiptOfChange(
 	sent.Namespace = req.Namespace
 	after := sent.Digest(key)
 	before := ""
-	if req.Operation == admissionv1.Update {
+	// An object that loses the label of its Release is new to the operator's ledger.
+	wasOfRelease := kind.IsCopiedByReleases && metav1.HasLabel(stored.ObjectMeta, v1alpha2.ReleaseLabel)
+	isLeavingRelease := wasOfRelease && !metav1.HasLabel(sent.ObjectMeta, v1alpha2.ReleaseLabel)
+	if req.Operation == admissionv1.Update && !isLeavingRelease {
 		before = stored.Digest(key)
 	}
 	if before == after {

@@ -101,6 +101,8 @@ type entry struct {
 	UID string `json:"uid"`
 	// Owner is the UID of its controller, or empty.
 	Owner string `json:"owner,omitempty"`
+	// Keepers are the UIDs of the owners that the operator has left it to. Kubernetes deletes it with the last one.
+	Keepers []string `json:"keepers,omitempty"`
 	// Receipt identifies its receipt, so that an old one cannot explain a later change.
 	Receipt      string `json:"receipt,omitempty"`
 	OperatorMark string `json:"operatorMark,omitempty"`

@@ -307,6 +307,25 @@ func TestPodsCountUntilTheFirstPromotion(t *testing.T) {
 	c.wants(bob+": Secret pull created", ": Deployment shop deleted, ReplicaSet shop-1 deleted")
 }
 
+func TestAWorkloadThatTheOperatorHasLeftEndsWithItsService(t *testing.T) {
+	c := covered(t)
+	c.write(ann, "Service/shop", "spec: {}")
+	c.wants(ann + ": Service shop created")
+	left := fmt.Sprintf("metadata: {ownerReferences: [{kind: Service, uid: %s}]}, spec: {}", c.objects["Service/shop"].UID)
+	c.write(operator, "Deployment/shop-blue", left)
+	c.write(operator, "Deployment/api-blue", left)
+	c.wants()
+
+	unknown := func(string) []string { return nil }
+	c.delete("Deployment/api-blue")
+	c.ledger.AttributeDeletions(unknown)
+	c.wants(": Deployment api-blue deleted")
+	c.delete("Deployment/shop-blue")
+	c.delete("Service/shop")
+	c.ledger.AttributeDeletions(unknown)
+	c.wants(": Service shop deleted")
+}
+
 func TestAShortRunShowsTheChangeOfItsSettings(t *testing.T) {
 	c := covered(t)
 	c.write(ann, "ConfigMap/settings", "data: {a: b}")

@@ -99,6 +99,11 @@ func (l *Ledger) entryOf(v version) *entry {
 	} else {
 		next.IsDerived = v.Kind.IsMadeByControllers && l.wasMadeByKubernetes(v)
 	}
+	if v.old == nil && v.signed.User == l.trust.Operator && v.Kind.HasPods() {
+		for _, owner := range v.OwnerReferences {
+			next.Keepers = append(next.Keepers, string(owner.UID))
+		}
+	}
 	next.Owner = ""
 	if owner := metav1.GetControllerOfNoCopy(v); owner != nil {
 		next.Owner = string(owner.UID)

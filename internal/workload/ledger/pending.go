@@ -47,6 +47,8 @@ type pendingChange struct {
 	wasUsed bool
 	// hasDependents is true once Kubernetes has made a ReplicaSet, Job or Pod for a new workload.
 	hasDependents bool
+	// keepers is entry.Keepers.
+	keepers []string
 }
 
 func (p pendingChange) isDeletion() bool {
@@ -58,7 +60,7 @@ func (l *Ledger) addPending(e *entry, change record.ObjectChange, by author, now
 	change.Name = fingerprint.KindNamed(e.Kind).PublicName(e.Name)
 	change.UID = e.UID
 	change.Time = now
-	p := pendingChange{ObjectChange: change, author: by, object: e.Name}
+	p := pendingChange{ObjectChange: change, author: by, object: e.Name, keepers: e.Keepers}
 	p.wasUsed = fingerprint.KindNamed(e.Kind).IsConfig() && l.isUsed(e.Kind, e.Name)
 	isCovered := p.wasUsed || !fingerprint.KindNamed(e.Kind).IsConfig()
 	if isCovered && change.Action != record.Resumed { // The summary of its removal from the Release has said so.
@@ -168,7 +170,11 @@ func (l *Ledger) HasPendingDeletions() bool {
 }
 
 // AttributeDeletions names the authors of the pending deletions. deleters returns who has asked to delete an object, or nil.
+// It drops those that follow from the end of an application, whose Services have their own records.
 func (l *Ledger) AttributeDeletions(deleters func(uid string) []string) {
+	l.pending = slices.DeleteFunc(l.pending, func(p pendingChange) bool {
+		return p.isDeletion() && len(p.keepers) > 0 && len(deleters(p.UID)) == 0 && !l.hasAny(p.keepers)
+	})
 	for i := range l.pending {
 		p := &l.pending[i]
 		users := deleters(p.UID)
@@ -181,4 +187,13 @@ func (l *Ledger) AttributeDeletions(deleters func(uid string) []string) {
 		p.author.users = users
 		l.tellApproversWhoDeleted(*p)
 	}
+}
+
+func (l *Ledger) hasAny(uids []string) bool {
+	for _, e := range l.Entries {
+		if slices.Contains(uids, e.UID) {
+			return true
+		}
+	}
+	return false
 }
