@@ -34,7 +34,9 @@ const (
 var regressionSeeds = []uint64{
 	78,  // The Service of an absent workload matches a leftover Deployment, and a cleanup is denied (I13).
 	135, // A hook returns after a rollback to the adopted revision (I6).
+	147, // After a rollback without endpoints, the failed Pods hold the database (I11).
 	210, // A Service gets other ports while the Pods of a rolled-back candidate still run (I21).
+	246, // A failed revision is no rollback target, and its callers still run (I26).
 	247, // A new Release lists a CronJob that an earlier one has left suspended (I19).
 	281, // A deleted Release has left a Deployment that serves from the candidate's slot.
 	317, // A restart and a promotion follow the loss of the active revision (I19, I4).

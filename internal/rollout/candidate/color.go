@@ -80,11 +80,15 @@ func claimIdleColor(c Candidate, services traffic.Services) colors.Claim {
 	claim := colors.Claim{Role: colors.Idle, Color: c.IdleColor(), Replicas: map[v1alpha2.Slot]int32{}}
 	claim.Because = "these Pods of the idle color are unused or unapproved, or the active Pods need their capacity"
 	mayDrain := services.IsSettled() && (c.promoted.Active != nil || c.Status != nil)
-	if c.isUnapproved() { // The endpoints of a switch may never settle. But a late write of a canceled switch would need the Pods.
-		mayDrain = !services.IsSwitching() && services.CanceledSwitchIsHarmless()
+	// The endpoints of a switch may never settle. But a late write of a canceled switch would need the Pods.
+	mayDrainEarly := !services.IsSwitching() && services.CanceledSwitchIsHarmless()
+	if c.isUnapproved() {
+		mayDrain = mayDrainEarly
 	}
 	for _, deployment := range c.in.InColors(claim.Color) {
-		if !mayDrain || !deployment.IsManaged() || deployment.Replicas == 0 {
+		// A stopped workload without a ready Pod has no users to lose, and may hold what the active Pods need to become ready.
+		mayBlockActive := mayDrainEarly && !c.stoppedSince().IsZero() && !deployment.HasServingPod()
+		if (!mayDrain && !mayBlockActive) || !deployment.IsManaged() || deployment.Replicas == 0 {
 			continue
 		}
 		isUnused := c.Status == nil

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/countersign/countersign/api/v1alpha2"
+	"github.com/countersign/countersign/internal/revision/hostaliases"
 	"github.com/countersign/countersign/internal/rollout/world"
 )
 
@@ -32,19 +33,16 @@ func AwaitsCallers(in *world.World, color v1alpha2.Color, label string) bool {
 // CalledBackends returns the Deployments of a color that an earlier workload may still call. until is when the grace period of such a
 // caller ends, or zero.
 func CalledBackends(in *world.World, color v1alpha2.Color, isUrgent bool) (called world.Environment, until time.Time) {
-	status := &in.Release.Status
-	for _, ending := range []*v1alpha2.RevisionStatus{status.RollbackRevision(), rolledBack(status)} {
-		if ending == nil || status.Active == nil || len(in.RevisionServicesOf(ending)) == 0 {
-			continue
-		}
-		endOfSwitch := status.Active.StartTime.Add(world.Seconds(max(status.Active.OverlapSeconds, ending.OverlapSeconds)))
+	for _, ending := range endingRevisions(in, color) {
+		active := in.Release.Status.Active
+		endOfSwitch := active.StartTime.Add(world.Seconds(max(active.OverlapSeconds, ending.overlapSeconds)))
 		hasCallers := false
-		for _, deployment := range in.EnvironmentFor(in.WorkloadsOf(ending), color) {
-			if hasCallers && deployment.RevisionHash == ending.Label() && deployment.Replicas > 0 {
+		for _, deployment := range in.EnvironmentFor(ending.workloads, color) {
+			if hasCallers && deployment.RevisionHash == ending.label && deployment.Replicas > 0 {
 				called = append(called, deployment)
 			}
 			hadTraffic := slices.DeleteFunc(slices.Clone(deployment.Pods), func(pod world.Pod) bool {
-				return pod.Ended || pod.ContentHash != ending.Label() || pod.CreationTime.After(endOfSwitch)
+				return pod.Ended || pod.ContentHash != ending.label || pod.CreationTime.After(endOfSwitch)
 			})
 			for _, pod := range hadTraffic {
 				if end := endOfCalls(pod, isUrgent); end.IsZero() || !in.HasPassed(end) {
@@ -55,6 +53,38 @@ func CalledBackends(in *world.World, color v1alpha2.Color, isUrgent bool) (calle
 		}
 	}
 	return called, until
+}
+
+// An endingRevision has served before the active one, and calls its own backends.
+type endingRevision struct {
+	label          string
+	workloads      []v1alpha2.Workload
+	overlapSeconds int32
+}
+
+// endingRevisions includes a failed revision that the status no longer has. Its workloads end in the order of the active revision.
+func endingRevisions(in *world.World, color v1alpha2.Color) (all []endingRevision) {
+	status := &in.Release.Status
+	if status.Active == nil {
+		return nil
+	}
+	known := []string{status.Active.Label()}
+	for _, revision := range []*v1alpha2.RevisionStatus{status.RollbackRevision(), rolledBack(status)} {
+		if revision == nil {
+			continue
+		}
+		known = append(known, revision.Label())
+		if len(in.RevisionServicesOf(revision)) > 0 {
+			all = append(all, endingRevision{revision.Label(), in.WorkloadsOf(revision), revision.OverlapSeconds})
+		}
+	}
+	forgotten := in.InColors(color).Find(func(d *world.Instance) bool {
+		return !slices.Contains(known, d.RevisionHash) && len(hostaliases.Added(d.Template)) > 0
+	})
+	if forgotten != nil {
+		all = append(all, endingRevision{label: forgotten.RevisionHash, workloads: in.WorkloadsOf(&status.Active.RevisionStatus)})
+	}
+	return all
 }
 
 func rolledBack(status *v1alpha2.ReleaseStatus) *v1alpha2.RevisionStatus {
