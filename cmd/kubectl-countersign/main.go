@@ -13,8 +13,10 @@ import (
 	"path/filepath"
 	"strings"
 	"syscall"
+	"time"
 
 	"github.com/countersign/countersign/cmd/kubectl-countersign/command"
+	"github.com/countersign/countersign/internal/client/progress"
 	"github.com/countersign/countersign/internal/client/session"
 	"github.com/go-logr/logr"
 	"github.com/spf13/cobra"
@@ -27,8 +29,10 @@ import (
 func main() {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
+	context.AfterFunc(ctx, exitAfterCleanup)
 	ctrllog.SetLogger(logr.Discard()) // client-go would log into the output
-	streams := genericiooptions.IOStreams{In: os.Stdin, Out: os.Stdout, ErrOut: os.Stderr}
+	meter := &progress.Meter{}
+	streams := genericiooptions.IOStreams{In: os.Stdin, Out: meter.Watch(os.Stdout), ErrOut: meter.Watch(os.Stderr)}
 	flags := genericclioptions.NewConfigFlags(false)
 	terminal := command.Terminal{
 		Interactive: term.IsTerminal(int(os.Stdin.Fd())) && term.IsTerminal(int(os.Stdout.Fd())),
@@ -38,10 +42,23 @@ func main() {
 	root := command.New(streams, terminal, session.FromFlags(flags, streams))
 	command.AddKubectlFlags(root, flags)
 	root.SetArgs(argumentsOf(os.Args))
-	if err := root.ExecuteContext(ctx); err != nil {
+	root.PersistentPreRun = func(cmd *cobra.Command, _ []string) {
+		if term.IsTerminal(int(os.Stderr.Fd())) && !command.WaitsOnPurpose(cmd) {
+			go meter.Report(ctx, os.Stderr)
+		}
+	}
+	if err := root.ExecuteContext(meter.In(ctx)); err != nil {
 		fmt.Fprintln(os.Stderr, "error:", err)
 		os.Exit(command.ExitCode(err))
 	}
+}
+
+// exitAfterCleanup ends a command that does not notice a signal, for example because it waits for input. The others need a moment to
+// remove their temporary files.
+func exitAfterCleanup() {
+	const interrupted = 130 // as shells report SIGINT
+	time.Sleep(time.Second)
+	os.Exit(interrupted)
 }
 
 // completerName is the executable that kubectl runs to complete the arguments of this plugin. A link with this name is enough.

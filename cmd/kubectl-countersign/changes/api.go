@@ -18,6 +18,8 @@ import (
 	"time"
 
 	"github.com/cenkalti/backoff/v7"
+
+	"github.com/countersign/countersign/internal/client/progress"
 )
 
 // api sends requests until the first one fails for good.
@@ -124,6 +126,7 @@ func (a *api) sendOnce(ctx context.Context, address string, body []byte) (http.H
 	req.Header.Set("Authorization", "Bearer "+a.token)
 	req.Header.Set("Content-Type", "application/json")
 	resp, err := http.DefaultClient.Do(req)
+	progress.Count(ctx, "request", 1)
 	if err != nil {
 		if isConnectionFault(err) {
 			return nil, nil, err

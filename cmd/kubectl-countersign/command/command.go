@@ -77,6 +77,11 @@ func New(streams genericiooptions.IOStreams, terminal Terminal, connect session.
 	return root
 }
 
+// WaitsOnPurpose reports whether a command says itself what it waits for, or runs until the user ends it.
+func WaitsOnPurpose(cmd *cobra.Command) bool {
+	return slices.Contains([]string{"wait", "web", "logs", "try"}, cmd.Name()) || cmd.Flags().Changed("watch")
+}
+
 // addCommands groups the commands by the people who use them.
 func (p *plugin) addCommands(root *cobra.Command) {
 	addGroup := func(title string, commands ...*cobra.Command) {

@@ -24,6 +24,7 @@ import (
 	"github.com/countersign/countersign/internal/client/session"
 	"github.com/countersign/countersign/internal/client/view"
 	"github.com/countersign/countersign/internal/server/paging"
+	"github.com/countersign/countersign/internal/server/parallel"
 )
 
 // systemNamespace is where the operator runs by default.
@@ -80,48 +81,58 @@ func (p *plugin) doctorCommand() *cobra.Command {
 // readInstallation reads the parts of the approval gate that the user is allowed to read.
 func readInstallation(ctx context.Context, s *session.Session, operatorNamespace string, args []string) (*view.Installation, error) {
 	installed := &view.Installation{Namespace: s.Namespace, OperatorNamespace: operatorNamespace, Now: s.Now(), Unread: map[string]string{}}
-	var err error
+	// Each read sets its own fields.
+	return installed, parallel.Do(
+		func() error { return readReleasesAndEndpoints(ctx, s, args, installed) },
+		func() error { return readRestrictedParts(ctx, s, operatorNamespace, installed) },
+		func() error { return readPoliciesAndOthers(ctx, s, installed) },
+		func() (err error) {
+			installed.RBAC, installed.HiddenRBAC, err = s.RBAC(ctx, s.Namespace, operatorNamespace, metav1.NamespaceSystem)
+			return err
+		},
+		func() (err error) {
+			installed.Routes, installed.HiddenRoutes, err = s.Routes(ctx)
+			return err
+		},
+		func() (err error) {
+			installed.Manifests, err = s.Manifests(ctx)
+			return err
+		},
+		func() (err error) {
+			installed.Records, err = readRecordStore(ctx, s)
+			return err
+		},
+		func() (err error) {
+			installed.Logins, installed.People = s.Voters(ctx)
+			installed.Person, err = s.WhoAmI(ctx)
+			return err
+		},
+	)
+}
+
+func readReleasesAndEndpoints(ctx context.Context, s *session.Session, args []string, installed *view.Installation) (err error) {
 	if installed.Releases, err = readReleases(ctx, s, args); err != nil {
-		return nil, err
-	}
-	installed.Logins, installed.People = s.Voters(ctx)
-	if err := readRestrictedParts(ctx, s, operatorNamespace, installed); err != nil {
-		return nil, err
-	}
-	w := &view.World{}
-	if err := s.ReadPolicies(ctx, w); err != nil {
-		return nil, err
-	}
-	installed.Policies = approval.Applicable(w.Policies, s.Namespace)
-	installed.PoliciesHidden = w.PoliciesHidden
-	if installed.RBAC, installed.HiddenRBAC, err = s.RBAC(ctx, s.Namespace, operatorNamespace, metav1.NamespaceSystem); err != nil {
-		return nil, err
-	}
-	if installed.Routes, installed.HiddenRoutes, err = s.Routes(ctx); err != nil {
-		return nil, err
-	}
-	if installed.Others, err = s.Others(ctx, w); err != nil {
-		return nil, err
-	}
-	if installed.Manifests, err = s.Manifests(ctx); err != nil {
-		return nil, err
+		return err
 	}
 	var deleted []v1alpha2.Release
 	if len(args) == 0 {
 		if deleted, err = s.DeletedReleases(ctx); err != nil {
-			return nil, err
+			return err
 		}
 	}
-	if installed.Endpoints, err = s.Endpoints(ctx, slices.Concat(installed.Releases, deleted)); err != nil {
-		return nil, err
+	installed.Endpoints, err = s.Endpoints(ctx, slices.Concat(installed.Releases, deleted))
+	return err
+}
+
+func readPoliciesAndOthers(ctx context.Context, s *session.Session, installed *view.Installation) (err error) {
+	w := &view.World{}
+	if err := s.ReadPolicies(ctx, w); err != nil {
+		return err
 	}
-	if installed.Records, err = readRecordStore(ctx, s); err != nil {
-		return nil, err
-	}
-	if installed.Person, err = s.WhoAmI(ctx); err != nil {
-		return nil, err
-	}
-	return installed, nil
+	installed.Policies = approval.Applicable(w.Policies, s.Namespace)
+	installed.PoliciesHidden = w.PoliciesHidden
+	installed.Others, err = s.Others(ctx, w)
+	return err
 }
 
 // readRestrictedParts adds the objects that many users may not read. If a read is forbidden, g.Unread says so.

@@ -18,6 +18,7 @@ import (
 	"github.com/countersign/countersign/api/v1alpha2"
 	"github.com/countersign/countersign/internal/client/session"
 	"github.com/countersign/countersign/internal/client/view"
+	"github.com/countersign/countersign/internal/server/parallel"
 )
 
 func (p *plugin) statusCommand() *cobra.Command {
@@ -117,18 +118,17 @@ func (p *plugin) printStatusIfChanged(ctx context.Context, s *session.Session, n
 
 func (p *plugin) diffCommand() *cobra.Command {
 	run := func(ctx context.Context, releases []chosenRelease) error {
-		var all view.Diffs
-		for _, chosen := range releases {
+		diffs, err := parallel.Map(session.ReleasesAtOnce, releases, func(chosen chosenRelease) (view.DiffInContext, error) {
 			diff, err := readDiff(ctx, chosen)
-			if err != nil {
-				return chosen.explain(err)
-			}
-			if chosen.isOnlyArgument {
-				return p.printReport(diff)
-			}
-			all.Releases = append(all.Releases, view.DiffInContext{Context: chosen.context, Diff: diff})
+			return view.DiffInContext{Context: chosen.context, Diff: diff}, chosen.explain(err)
+		})
+		switch {
+		case err != nil:
+			return err
+		case releases[0].isOnlyArgument:
+			return p.printReport(diffs[0].Diff)
 		}
-		return p.printReport(all)
+		return p.printReport(view.Diffs{Releases: diffs})
 	}
 	return p.newSelectionCommand("diff", "Show what the candidate changes, or else what the last switch has changed", run)
 }

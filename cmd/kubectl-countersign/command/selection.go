@@ -65,7 +65,7 @@ func (c chosenRelease) label() string {
 
 // explain says which of several Releases an error is about.
 func (c chosenRelease) explain(err error) error {
-	if c.isOnlyArgument {
+	if c.isOnlyArgument || err == nil {
 		return err
 	}
 	return fmt.Errorf("%s: %w", c.label(), err)

@@ -10,6 +10,7 @@ import (
 	"slices"
 
 	"github.com/spf13/cobra"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/countersign/countersign/internal/client/session"
 	"github.com/countersign/countersign/internal/client/view"
@@ -130,15 +131,16 @@ func (o *batchOptions) addReleases(ctx context.Context, clusters []*clusterRelea
 		if c.err != nil {
 			o.batch.AddFailure(c.context, c.err)
 		}
+		var votes []client.ObjectKey
 		for i := range c.releases {
 			rel := &c.releases[i]
-			s := c.session.In(rel.Namespace)
 			if o.batch.Verb == session.VerbRollback {
-				o.batch.AddRollback(s, c.context, rel, o.irreversible)
+				o.batch.AddRollback(c.session.In(rel.Namespace), c.context, rel, o.irreversible)
 			} else {
-				o.batch.AddVote(ctx, s, c.context, rel.Name)
+				votes = append(votes, client.ObjectKeyFromObject(rel))
 			}
 		}
+		o.batch.AddVotes(ctx, c.session, c.context, votes)
 	}
 }
 

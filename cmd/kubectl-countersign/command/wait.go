@@ -26,6 +26,7 @@ import (
 	"github.com/countersign/countersign/internal/revision/digest"
 	"github.com/countersign/countersign/internal/revision/resolved"
 	"github.com/countersign/countersign/internal/rollout/apply"
+	"github.com/countersign/countersign/internal/server/parallel"
 	"github.com/countersign/countersign/internal/summary"
 	"github.com/countersign/countersign/internal/text/wording"
 )
@@ -70,7 +71,7 @@ func (p *plugin) waitCommand() *cobra.Command {
 			return err
 		}
 		for _, followed := range revisions {
-			p.reportReachedState(ctx, followed, state)
+			p.reportReachedState(followed, state)
 		}
 		return nil
 	}
@@ -99,21 +100,21 @@ func (p *plugin) waitForState(ctx context.Context, revisions []*followedRevision
 	err := wait.PollUntilContextCancel(pollCtx, time.Second, true, func(context.Context) (bool, error) {
 		printed := waiting
 		waiting = nil
-		for _, followed := range revisions {
+		reasons, err := parallel.Map(session.ReleasesAtOnce, revisions, func(followed *followedRevision) (string, error) {
 			reason, err := followed.reasonToWait(ctx, state, began)
-			if err != nil {
-				return false, followed.explain(err)
-			}
+			return reason, followed.explain(err)
+		})
+		for i, reason := range reasons {
 			if reason == "" {
 				continue
 			}
-			sentence := fmt.Sprintf("Release %s waits for %s", followed.label(), reason)
+			sentence := fmt.Sprintf("Release %s waits for %s", revisions[i].label(), reason)
 			waiting = append(waiting, sentence)
 			if !slices.Contains(printed, sentence) {
 				p.printLine("%s", sentence)
 			}
 		}
-		return len(waiting) == 0, nil
+		return len(waiting) == 0, err
 	})
 	if errors.Is(err, context.DeadlineExceeded) && pollCtx.Err() != nil {
 		return fmt.Errorf("%w, and the newest revision is not %s yet\n%s", errTimeout, state, strings.Join(waiting, "\n"))
@@ -122,18 +123,17 @@ func (p *plugin) waitForState(ctx context.Context, revisions []*followedRevision
 }
 
 // reportReachedState prints the warnings of a Release, and the state that its revision has reached.
-func (p *plugin) reportReachedState(ctx context.Context, followed *followedRevision, state string) {
-	if rel, err := followed.session.Release(ctx, followed.name); err == nil {
-		for _, warning := range rel.Status.Warnings {
-			p.printLine("Warning: %s", wording.OneLine(warning))
-		}
-		switch review := rel.Status.Review; {
-		case state != "tested":
-		case review != nil && len(review.NotRun) > 0:
-			state = "ready for approval. It is not tested. " + summary.DescribeNotRun(review.NotRun)
-		case (&view.World{Release: *rel}).Unstarted():
-			state = "ready for approval. It is not tested, because it starts after the approval"
-		}
+func (p *plugin) reportReachedState(followed *followedRevision, state string) {
+	rel := followed.release
+	for _, warning := range rel.Status.Warnings {
+		p.printLine("Warning: %s", wording.OneLine(warning))
+	}
+	switch review := rel.Status.Review; {
+	case state != "tested":
+	case review != nil && len(review.NotRun) > 0:
+		state = "ready for approval. It is not tested. " + summary.DescribeNotRun(review.NotRun)
+	case (&view.World{Release: *rel}).Unstarted():
+		state = "ready for approval. It is not tested, because it starts after the approval"
 	}
 	p.printLine("Revision %s of Release %s is %s.", followed.describe(), followed.label(), state)
 }
@@ -163,6 +163,8 @@ func (f *followedRevision) mayLackConfig(ctx context.Context, st *v1alpha2.Relea
 // followedRevision is the revision that was the newest of a Release when wait began.
 type followedRevision struct {
 	chosenRelease
+	// release is the Release as it was last read.
+	release *v1alpha2.Release
 	// content identifies the spec and the templates at that time. The status can be late, and must not stand for a later apply.
 	content string
 	// hash, number and version are set once the status has the revision.
@@ -185,9 +187,7 @@ func (f *followedRevision) describe() string {
 
 // readContent identifies what users have written into a Release and its sources. generations is the sum of the sources' generations.
 func readContent(ctx context.Context, s *session.Session, rel *v1alpha2.Release) (content string, generations int64, err error) {
-	content, _ = digest.SpecHash(rel.Spec) // the status says why something has no hash
-	for _, ref := range rel.References() {
-		var source client.Object
+	sources, err := parallel.Map(session.ObjectsAtOnce, rel.References(), func(ref v1alpha2.WorkloadSpec) (source client.Object, _ error) {
 		switch ref.Kind {
 		case v1alpha2.CronJobKind:
 			source = &batchv1.CronJob{}
@@ -196,9 +196,14 @@ func readContent(ctx context.Context, s *session.Session, rel *v1alpha2.Release)
 		default:
 			source = &appsv1.Deployment{}
 		}
-		if err := s.Client.Get(ctx, s.Key(ref.Source), source); client.IgnoreNotFound(err) != nil { // the status names a missing one
-			return "", 0, s.Explain(err, "get", ref.Resource())
-		}
+		err := client.IgnoreNotFound(s.Client.Get(ctx, s.Key(ref.Source), source)) // the status names a missing one
+		return source, s.Explain(err, "get", ref.Resource())
+	})
+	if err != nil {
+		return "", 0, err
+	}
+	content, _ = digest.SpecHash(rel.Spec) // the status says why something has no hash
+	for _, source := range sources {
 		hash, _ := digest.SourceHash(resolved.ContentOf(source))
 		content += " " + hash
 		generations += source.GetGeneration()
@@ -213,6 +218,7 @@ func (f *followedRevision) reasonToWait(ctx context.Context, state string, began
 	if err != nil {
 		return "", err
 	}
+	f.release = rel
 	content, generations, err := readContent(ctx, f.session, rel)
 	if err != nil {
 		return "", err

@@ -28,6 +28,7 @@ import (
 	"time"
 
 	"github.com/countersign/countersign/internal/approval/record"
+	"github.com/countersign/countersign/internal/client/progress"
 	"github.com/countersign/countersign/internal/client/records"
 	"github.com/countersign/countersign/internal/text/wording"
 )
@@ -326,6 +327,7 @@ func (c *chainVerifier) checkBatch(ctx context.Context) error {
 			return err
 		}
 	}
+	progress.Count(ctx, "verified record", len(batch))
 	return ctx.Err()
 }
 

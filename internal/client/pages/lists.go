@@ -6,11 +6,9 @@ package pages
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"iter"
 	"net/http"
 	"slices"
-	"sync"
 	"sync/atomic"
 	"time"
 
@@ -18,10 +16,10 @@ import (
 	"k8s.io/apimachinery/pkg/fields"
 
 	"github.com/countersign/countersign/api/v1alpha2"
-	"github.com/countersign/countersign/internal/approval"
 	"github.com/countersign/countersign/internal/client/session"
 	"github.com/countersign/countersign/internal/client/view"
 	"github.com/countersign/countersign/internal/revision/digest"
+	"github.com/countersign/countersign/internal/server/parallel"
 )
 
 // waitingSelector lets the API server leave out the Releases that wait for nothing. The phase cannot do that,
@@ -59,17 +57,14 @@ func (v *visit) selectNamespaces(ctx context.Context) (*namespaceSelection, erro
 	}
 
 	s := &namespaceSelection{Limited: true}
-	for _, name := range v.Namespaces {
-		mayList, err := v.session.In(name).MayList(ctx)
-		if err != nil {
-			return nil, err
-		}
-		if mayList {
+	mayList, err := parallel.Map(session.ObjectsAtOnce, v.Namespaces, func(name string) (bool, error) { return v.session.In(name).MayList(ctx) })
+	for i, name := range v.Namespaces {
+		if mayList[i] {
 			s.Namespaces = append(s.Namespaces, name)
 			s.sessions = append(s.sessions, v.session.In(name))
 		}
 	}
-	return s, nil
+	return s, err
 }
 
 func (s *namespaceSelection) listReleases(ctx context.Context, selector fields.Selector) iter.Seq2[*v1alpha2.Release, error] {
@@ -92,10 +87,13 @@ type row struct {
 	NeededFor string
 	// Approvable is true if the candidate needs that approval. A review of a break-glass also sets NeededFor.
 	Approvable bool
+	// needsReview is true if a use of break-glass lacks its review.
+	needsReview bool
 }
 
 func (v *visit) rowOf(rel *v1alpha2.Release) row {
-	return row{Summary: view.SummaryOf(&view.World{Release: *rel, Now: time.Now()}), Link: v.releaseLink(rel)}
+	summary := view.SummaryOf(&view.World{Release: *rel, Now: time.Now()})
+	return row{Summary: summary, Link: v.releaseLink(rel), needsReview: len(rel.Status.BreakGlassReviews) > 0}
 }
 
 // inboxPage is the data of templates/inbox.html.
@@ -147,57 +145,59 @@ func (v *visit) serveInbox(ctx context.Context) (err error) {
 
 // groupWaitingReleases adds each Release that waits for something to its group.
 func (v *visit) groupWaitingReleases(ctx context.Context, page *inboxPage) error {
-	w := &view.World{Now: v.session.Now(), People: v.People, Logins: v.Logins}
-	readPolicies := sync.OnceValue(func() error { return v.session.ReadPolicies(ctx, w) })
-	go func() { _ = readPolicies() }() // the loop waits for it before it uses w
-	knownRights := map[string]*view.Person{}
+	shared := v.session.Sharing(&session.Answers{})
+	go func() { _ = shared.ReadPolicies(ctx, &view.World{}) }() // the first row needs them, and reports the error
+
+	// The next page of Releases arrives while the rows of this one wait for the user's permissions.
+	var rows []*row
+	var reads errgroup.Group
+	reads.SetLimit(session.ReleasesInPage)
 	for rel, err := range page.Selection.listReleases(ctx, waitingSelector) {
-		if err := cmp.Or(err, readPolicies()); err != nil {
-			return err
+		if err != nil {
+			return cmp.Or(err, reads.Wait())
 		}
-
-		r := v.rowOf(rel)
-		page.listed++
-		if r.Health == view.Unavailable {
-			page.Outages = append(page.Outages, r)
+		r := new(v.rowOf(rel))
+		rows = append(rows, r)
+		if digest.OfCandidate(rel) != "" || r.needsReview {
+			reads.Go(func() error { return v.readWhetherNeeded(ctx, shared.In(rel.Namespace), rel, r) })
 		}
-		w.Release = *rel
-		needsReview := len(rel.Status.BreakGlassReviews) > 0
-		if digest.OfCandidate(rel) != "" || needsReview {
-			if err := v.readRightsOnce(ctx, w, knownRights); err != nil {
-				return err
-			}
-			you := view.YouOf(w)
-			r.NeededFor = you.NeededFor
-			r.Approvable = you.MayApprove
-			if len(you.Reviews) > 0 {
-				r.NeededFor = "review of a break-glass"
-			}
-		}
-
-		switch {
-		case r.NeededFor != "":
-			page.WaitingForYou = append(page.WaitingForYou, r)
-		case r.Health == view.Unavailable:
-		case r.Wrong || r.Health.IsBad() || needsReview:
-			page.NeedAttention = append(page.NeedAttention, r)
-		default:
-			page.InProgress = append(page.InProgress, r)
-		}
+	}
+	if err := reads.Wait(); err != nil {
+		return err
+	}
+	for _, r := range rows {
+		page.add(*r)
 	}
 	return nil
 }
 
-// readRightsOnce sets w.Person to the user and their permissions for w.Release. Releases with the same namespace and the
-// same RBAC rules share the answer in known, so that a long list needs few requests.
-func (v *visit) readRightsOnce(ctx context.Context, w *view.World, known map[string]*view.Person) error {
-	namespace := w.Release.Namespace
-	key := fmt.Sprint(namespace, approval.RulesByRBAC(w.Applicable()))
-	w.Person = known[key]
-	if w.Person != nil {
-		return nil
+// readWhetherNeeded notes in a row what its Release needs from the user.
+func (v *visit) readWhetherNeeded(ctx context.Context, s *session.Session, rel *v1alpha2.Release, r *row) error {
+	w := &view.World{Release: *rel, Now: s.Now(), Person: new(*v.person), People: v.People, Logins: v.Logins}
+	if err := s.ReadPerson(ctx, w); err != nil {
+		return err
 	}
-	w.Person = new(*v.person)
-	known[key] = w.Person
-	return v.session.In(namespace).ReadRights(ctx, w)
+	you := view.YouOf(w)
+	r.NeededFor = you.NeededFor
+	r.Approvable = you.MayApprove
+	if len(you.Reviews) > 0 {
+		r.NeededFor = "review of a break-glass"
+	}
+	return nil
+}
+
+func (page *inboxPage) add(r row) {
+	page.listed++
+	if r.Health == view.Unavailable {
+		page.Outages = append(page.Outages, r)
+	}
+	switch {
+	case r.NeededFor != "":
+		page.WaitingForYou = append(page.WaitingForYou, r)
+	case r.Health == view.Unavailable:
+	case r.Wrong || r.Health.IsBad() || r.needsReview:
+		page.NeedAttention = append(page.NeedAttention, r)
+	default:
+		page.InProgress = append(page.InProgress, r)
+	}
 }

@@ -4,19 +4,24 @@
 package session
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"regexp"
 	"slices"
 	"strings"
 	"sync"
+
+	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/countersign/countersign/api/v1alpha2"
 	"github.com/countersign/countersign/internal/approval"
 	"github.com/countersign/countersign/internal/approval/receipt"
 	"github.com/countersign/countersign/internal/client/view"
 	"github.com/countersign/countersign/internal/revision/digest"
+	"github.com/countersign/countersign/internal/server/parallel"
 	"github.com/countersign/countersign/internal/summary"
 	"github.com/countersign/countersign/internal/text/wording"
 )
@@ -45,6 +50,9 @@ type Batch struct {
 	// Shorten is optional. It fits a diff to the available screen space.
 	Shorten func(*view.Diff)
 	Items   []*Item
+
+	// answers has those of each context.
+	answers map[string]*Answers
 }
 
 // Item is one Release of a Batch.
@@ -120,17 +128,39 @@ func (b *Batch) AddFailure(kubeContext string, err error) {
 
 // AddVote reads a Release, and prepares the vote on its current candidate, or the withdrawal.
 func (b *Batch) AddVote(ctx context.Context, s *Session, kubeContext, name string) *Item {
-	it := b.readItem(ctx, s, kubeContext, name)
-	b.Items = append(b.Items, it)
-	return it
+	b.AddVotes(ctx, s, kubeContext, []client.ObjectKey{s.Key(name)})
+	return b.Items[len(b.Items)-1]
 }
 
-func (b *Batch) readItem(ctx context.Context, s *Session, kubeContext, name string) *Item {
-	it := &Item{Context: kubeContext, Namespace: s.Namespace, Name: name, session: s}
-	if err := b.prepareItem(ctx, it); err != nil {
-		it.Fail(err)
+// AddVotes is AddVote for several Releases of one cluster.
+func (b *Batch) AddVotes(ctx context.Context, s *Session, kubeContext string, releases []client.ObjectKey) {
+	first := len(b.Items)
+	for _, key := range releases {
+		b.Items = append(b.Items, b.newItem(s.In(key.Namespace), kubeContext, key.Name))
 	}
-	return it
+	forEachItem(b.Items[first:], func(it *Item) error { return b.prepareItem(ctx, it) })
+}
+
+func (b *Batch) newItem(s *Session, kubeContext, name string) *Item {
+	if b.answers == nil {
+		b.answers = map[string]*Answers{}
+	}
+	b.answers[kubeContext] = cmp.Or(b.answers[kubeContext], &Answers{})
+	return &Item{Context: kubeContext, Namespace: s.Namespace, Name: name, session: s.Sharing(b.answers[kubeContext])}
+}
+
+// forEachItem works on several items at once. An error fails only its own item.
+func forEachItem(items []*Item, do func(*Item) error) {
+	_ = parallel.Each(ReleasesAtOnce, items, func(it *Item) error {
+		if err := do(it); err != nil {
+			it.Fail(err)
+		}
+		return nil
+	})
+}
+
+func (b *Batch) readyItems() []*Item {
+	return slices.DeleteFunc(slices.Clone(b.Items), func(it *Item) bool { return it.State != view.StateReady })
 }
 
 // prepareItem reads the Release, and marks the item as ready or skipped. It writes nothing.
@@ -182,7 +212,7 @@ func (b *Batch) skipWithoutCandidate(ctx context.Context, it *Item, rel *v1alpha
 		return fmt.Errorf("the operator has not processed the latest spec yet\nWait for it: %s",
 			wording.PluginCommand(rel, "status", "--watch"))
 	}
-	person, err := it.session.WhoAmI(ctx)
+	person, err := it.session.readUser(ctx)
 	if err != nil {
 		return err
 	}
@@ -382,24 +412,23 @@ func (it *Item) markOutdated(why string) {
 
 // Reread reads the ready Releases again, because they can change while the person reads. It adds no Release.
 func (b *Batch) Reread(ctx context.Context) {
-	for i, seen := range b.Items {
-		if seen.State == view.StateReady {
-			b.Items[i] = b.readItem(ctx, seen.session, seen.Context, seen.Name)
-			b.Expect(b.Items[i], seen.Member)
+	b.answers = nil // the policies can have changed too
+	seen := map[*Item]view.Member{}
+	for i, it := range b.Items {
+		if it.State == view.StateReady {
+			b.Items[i] = b.newItem(it.session, it.Context, it.Name)
+			seen[b.Items[i]] = it.Member
 		}
+	}
+	forEachItem(slices.Collect(maps.Keys(seen)), func(it *Item) error { return b.prepareItem(ctx, it) })
+	for it, member := range seen {
+		b.Expect(it, member)
 	}
 }
 
 // DryRun asks each API server whether it would accept the vote.
 func (b *Batch) DryRun(ctx context.Context) {
-	for _, it := range b.Items {
-		if it.State != view.StateReady {
-			continue
-		}
-		if err := it.write(context.WithValue(ctx, dryRunKey{}, true)); err != nil {
-			it.Fail(err)
-		}
-	}
+	forEachItem(b.readyItems(), func(it *Item) error { return it.write(context.WithValue(ctx, dryRunKey{}, true)) })
 }
 
 // Blocked reports whether a failure keeps the decision from the other Releases. Nothing blocks a rollback.
@@ -407,26 +436,31 @@ func (b *Batch) Blocked() bool {
 	return b.Verb != VerbRollback && !b.Partial && b.Count(view.StateFailed) > 0
 }
 
-// Send writes the decision. Votes end at the first failure, unless the batch is partial.
-// It sends all rollbacks at the same time, so that a slow cluster delays no other cluster.
+// Send writes the decision. It sends all rollbacks at the same time, so that a slow cluster delays no other cluster.
+//
+// A failed vote ends the votes, unless the batch is partial. So the first votes go one by one, and later ones in groups that grow by a
+// quarter of those that have succeeded.
 func (b *Batch) Send(ctx context.Context) {
-	var rollbacks sync.WaitGroup
-	defer rollbacks.Wait()
-	for _, it := range b.Items {
-		send := func() {
-			it.State = view.StateDone
-			it.Says = it.doneMessage
-			if err := it.write(ctx); err != nil {
-				it.Fail(err)
-			}
+	ready := b.readyItems()
+	for sent := 0; sent < len(ready) && !b.Blocked(); {
+		size := min(1+sent/4, ReleasesAtOnce, len(ready)-sent)
+		if b.Verb == VerbRollback {
+			size = len(ready)
 		}
-		switch {
-		case it.State != view.StateReady:
-		case b.Verb == VerbRollback:
-			rollbacks.Go(send)
-		case !b.Blocked():
-			send()
+		var writes sync.WaitGroup
+		for _, it := range ready[sent : sent+size] {
+			writes.Go(func() { it.send(ctx) })
 		}
+		writes.Wait()
+		sent += size
+	}
+}
+
+func (it *Item) send(ctx context.Context) {
+	it.State = view.StateDone
+	it.Says = it.doneMessage
+	if err := it.write(ctx); err != nil {
+		it.Fail(err)
 	}
 }
 

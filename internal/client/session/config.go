@@ -14,22 +14,24 @@ import (
 	"k8s.io/apimachinery/pkg/api/equality"
 
 	"github.com/countersign/countersign/api/v1alpha2"
+	"github.com/countersign/countersign/internal/server/parallel"
 )
 
 // ConfigDiffers reports whether a ConfigMap or Secret has other data than its snapshot. It leaves out a rotating Secret, and each
 // object that is missing or that the user may not read.
 func (s *Session) ConfigDiffers(ctx context.Context, snapshots []v1alpha2.ConfigSnapshot) bool {
-	return slices.ContainsFunc(snapshots, func(snapshot v1alpha2.ConfigSnapshot) bool {
+	differences, _ := parallel.Map(ObjectsAtOnce, snapshots, func(snapshot v1alpha2.ConfigSnapshot) (bool, error) {
 		if snapshot.Rotates {
-			return false
+			return false, nil
 		}
 		original, hasOriginal := s.readData(ctx, snapshot.Kind, snapshot.Name)
 		if !hasOriginal {
-			return false
+			return false, nil
 		}
 		copied, hasCopy := s.readData(ctx, snapshot.Kind, snapshot.Copy)
-		return hasCopy && !equality.Semantic.DeepEqual(original, copied)
+		return hasCopy && !equality.Semantic.DeepEqual(original, copied), nil
 	})
+	return slices.Contains(differences, true)
 }
 
 // readData asks for the permission first, because security teams alert on denied requests for Secrets.

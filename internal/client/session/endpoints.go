@@ -8,6 +8,7 @@ import (
 	"errors"
 	"maps"
 	"slices"
+	"sync"
 
 	corev1 "k8s.io/api/core/v1"
 	discoveryv1 "k8s.io/api/discovery/v1"
@@ -17,22 +18,23 @@ import (
 	"github.com/countersign/countersign/api/v1alpha2"
 	"github.com/countersign/countersign/internal/client/view"
 	"github.com/countersign/countersign/internal/server/paging"
+	"github.com/countersign/countersign/internal/server/parallel"
 )
 
 // endpointLimits bounds each list that the comparison reads.
 var endpointLimits = paging.Limits{PageSize: 50, MaxPages: 200}
 
 // Endpoints reads where the protected Services of each Release lead.
-func (s *Session) Endpoints(ctx context.Context, releases []v1alpha2.Release) (all []view.Endpoints, err error) {
-	for i := range releases {
-		rel := &releases[i]
-		result, err := s.readEndpoints(ctx, rel)
-		isDeleted := rel.UID == ""
+func (s *Session) Endpoints(ctx context.Context, releases []v1alpha2.Release) ([]view.Endpoints, error) {
+	return parallel.Map(ReleasesAtOnce, releases, func(listed v1alpha2.Release) (view.Endpoints, error) {
+		result, err := s.readEndpoints(ctx, &listed)
+		isDeleted := listed.UID == ""
 		if len(result.Problems()) > 0 && !isDeleted { // The reads are not atomic, so a rollout can cause a false finding.
-			if rel, err = s.Release(ctx, rel.Name); err != nil {
-				return nil, err
+			current, getErr := s.Release(ctx, listed.Name)
+			if getErr != nil {
+				return result, getErr
 			}
-			result, err = s.readEndpoints(ctx, rel)
+			result, err = s.readEndpoints(ctx, current)
 		}
 
 		switch {
@@ -42,11 +44,10 @@ func (s *Session) Endpoints(ctx context.Context, releases []v1alpha2.Release) (a
 		case errors.Is(err, paging.ErrIncomplete):
 			result.Unread = "It has too many Pods or EndpointSlices to compare them all. Delete unused Pods, and try again"
 		case err != nil:
-			return nil, s.Explain(err, "list", "services, pods and endpointslices")
+			return result, s.Explain(err, "list", "services, pods and endpointslices")
 		}
-		all = append(all, result)
-	}
-	return all, nil
+		return result, nil
+	})
 }
 
 // DeletedReleases describes the applications that continue to run without their Release, as far as Endpoints needs them. It returns
@@ -92,22 +93,18 @@ func (s *Session) readEndpoints(ctx context.Context, rel *v1alpha2.Release) (vie
 		return result, err
 	}
 
-	for _, name := range result.ProtectedNames() {
-		svc := &corev1.Service{}
-		err := s.Client.Get(ctx, s.Key(name), svc)
-		if apierrors.IsNotFound(err) {
-			result.Services[name] = nil
-			continue
+	var adding sync.Mutex
+	err = parallel.Each(ObjectsAtOnce, result.ProtectedNames(), func(name string) error {
+		svc, found, err := s.serviceWithSlices(ctx, name)
+		adding.Lock()
+		defer adding.Unlock()
+		if err == nil {
+			result.Services[name] = svc
+			result.Slices[name] = found
 		}
-		if err != nil {
-			return result, err
-		}
-		result.Services[name] = svc
-		if result.Slices[name], err = s.endpointSlices(ctx, name); err != nil {
-			return result, err
-		}
-	}
-	return result, nil
+		return err
+	})
+	return result, err
 }
 
 // routablePods returns the running Pods that have the routing labels of a Release.
@@ -126,14 +123,19 @@ func (s *Session) routablePods(ctx context.Context, release string) (pods []core
 	return pods, nil
 }
 
-func (s *Session) endpointSlices(ctx context.Context, service string) (found []discoveryv1.EndpointSlice, _ error) {
+// serviceWithSlices returns nil for a Service that does not exist.
+func (s *Session) serviceWithSlices(ctx context.Context, service string) (_ *corev1.Service, found []discoveryv1.EndpointSlice, _ error) {
+	svc := &corev1.Service{}
+	if err := s.Client.Get(ctx, s.Key(service), svc); err != nil {
+		return nil, nil, client.IgnoreNotFound(err)
+	}
 	filters := []client.ListOption{client.InNamespace(s.Namespace), client.MatchingLabels{discoveryv1.LabelServiceName: service}}
 	kind := &discoveryv1.EndpointSliceList{}
 	for slice, err := range paging.List[*discoveryv1.EndpointSlice](ctx, s.Client, kind, endpointLimits, filters...) {
 		if err != nil {
-			return found, err
+			return nil, nil, err
 		}
 		found = append(found, *slice)
 	}
-	return found, nil
+	return svc, found, nil
 }

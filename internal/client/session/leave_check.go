@@ -95,7 +95,7 @@ func (s *Session) HeldApplications(ctx context.Context) ([]client.ObjectKey, err
 			}
 		}
 	}
-	limits = paging.Limits{PageSize: releasesAtOnce}
+	limits = paging.Limits{PageSize: ReleasesInPage}
 	for rel, err := range paging.List[*v1alpha2.Release](ctx, s.Client, &v1alpha2.ReleaseList{}, limits, filter) {
 		if IsUninstalled(err) || apierrors.IsForbidden(err) {
 			break // CheckLeave says whether the user needs that permission

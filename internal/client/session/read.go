@@ -6,9 +6,10 @@ package session
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"iter"
+	"maps"
+	"slices"
 	"time"
 
 	admissionregistrationv1 "k8s.io/api/admissionregistration/v1"
@@ -18,7 +19,6 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/fields"
 	"k8s.io/apimachinery/pkg/labels"
-	"k8s.io/apimachinery/pkg/util/sets"
 	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -31,7 +31,7 @@ import (
 	"github.com/countersign/countersign/internal/revision/digest"
 	"github.com/countersign/countersign/internal/server/memsize"
 	"github.com/countersign/countersign/internal/server/paging"
-	"github.com/countersign/countersign/internal/text/jsonsize"
+	"github.com/countersign/countersign/internal/server/parallel"
 )
 
 // Release reads a Release.
@@ -63,19 +63,16 @@ func (s *Session) World(ctx context.Context, name string) (*view.World, error) {
 	if err := s.readPodCounts(ctx, w); err != nil {
 		return nil, err
 	}
-	for _, service := range w.ServiceNames() {
-		svc := &corev1.Service{}
-		found, err := s.getOptional(ctx, w, service, svc, "services")
-		if err != nil {
-			return nil, err
-		}
-		if found {
-			w.Services[service] = svc
-		}
-		if s.ConfigBytes > 0 && memsize.Of(w.Services) > s.ConfigBytes {
-			w.TooLarge = true
-			break
-		}
+	size := 0
+	err = getEach(ctx, s, w, "services", w.ServiceNames(), func(svc *corev1.Service) bool {
+		w.Services[svc.Name] = svc
+		size += memsize.Of(svc)
+		fits := s.ConfigBytes == 0 || size <= s.ConfigBytes
+		w.TooLarge = w.TooLarge || !fits
+		return fits
+	})
+	if err != nil {
+		return nil, err
 	}
 	return w, nil
 }
@@ -91,15 +88,13 @@ func (s *Session) newWorld(rel *v1alpha2.Release) *view.World {
 	}
 }
 
-// readPodCounts gets each Deployment by its name, because approvers may not list Deployments.
 func (s *Session) readPodCounts(ctx context.Context, w *view.World) error {
-	for slot := range sets.New(w.SlotsToCount()...) {
-		deployment := &appsv1.Deployment{}
-		found, err := s.getOptional(ctx, w, slot.ObjectName(), deployment, "deployments")
-		if err != nil {
-			return err
-		}
-		if found && deployment.Labels[v1alpha2.ReleaseLabel] == w.Release.Name {
+	slots := map[string]v1alpha2.Slot{}
+	for _, slot := range w.SlotsToCount() {
+		slots[slot.ObjectName()] = slot
+	}
+	return getEach(ctx, s, w, "deployments", slices.Sorted(maps.Keys(slots)), func(deployment *appsv1.Deployment) bool {
+		if slot := slots[deployment.Name]; deployment.Labels[v1alpha2.ReleaseLabel] == w.Release.Name {
 			w.PodCounts[slot] = view.PodCount{
 				Workload: slot.Workload,
 				Ready:    deployment.Status.ReadyReplicas,
@@ -107,26 +102,8 @@ func (s *Session) readPodCounts(ctx context.Context, w *view.World) error {
 				Outdated: deployment.Status.Replicas - deployment.Status.UpdatedReplicas,
 			}
 		}
-	}
-	return nil
-}
-
-// getOptional reads an object, and reports whether it could. If the user is not allowed to read the object, it adds a note
-// instead of failing, so that the report has all other details.
-func (s *Session) getOptional(ctx context.Context, w *view.World, name string, into client.Object, resource string) (bool, error) {
-	err := s.Client.Get(memsize.WithLimit(ctx, jsonsize.ObjectLimit), s.Key(name), into)
-	switch {
-	case errors.Is(err, jsonsize.ErrTooLarge): // only the web server enforces the limit
-		w.TooLarge = true
-		return false, nil
-	case apierrors.IsNotFound(err):
-		return false, nil
-	case apierrors.IsForbidden(err):
-		w.NoteUnread(fmt.Sprintf("You are not allowed to get %s in namespace %s, so some details are missing. "+
-			"Ask an administrator for ClusterRole view there", resource, s.Namespace))
-		return false, nil
-	}
-	return err == nil, s.Explain(err, "get", resource)
+		return true
+	})
 }
 
 // Pods lists the Pods that a label selector chooses.
@@ -211,9 +188,12 @@ func (s *Session) ReadMove(ctx context.Context, rel *v1alpha2.Release, destinati
 
 // ReadPolicies reads all ApprovalPolicies, if the user may.
 func (s *Session) ReadPolicies(ctx context.Context, w *view.World) error {
-	var policies v1alpha2.ApprovalPolicyList
-	err := s.Client.List(ctx, &policies)
-	w.Policies = policies.Items
+	policies, err := askOnce(s, "policies", func() ([]v1alpha2.ApprovalPolicy, error) {
+		var list v1alpha2.ApprovalPolicyList
+		err := s.Client.List(ctx, &list)
+		return list.Items, err
+	})
+	w.Policies = policies
 	w.PoliciesHidden = apierrors.IsForbidden(err)
 	if w.PoliciesHidden {
 		w.NoteUnread("You are not allowed to list ApprovalPolicies, so you cannot see whose approvals count. " +
@@ -224,18 +204,32 @@ func (s *Session) ReadPolicies(ctx context.Context, w *view.World) error {
 }
 
 // ReadPerson reads the policies, and the user's identity and permissions.
-func (s *Session) ReadPerson(ctx context.Context, w *view.World) (err error) {
-	if err := s.ReadPolicies(ctx, w); err != nil {
-		return err
-	}
+func (s *Session) ReadPerson(ctx context.Context, w *view.World) error {
+	reads := []func() error{func() error { return s.ReadPolicies(ctx, w) }}
 	if w.Person == nil {
-		w.Person, err = s.WhoAmI(ctx)
-		if err != nil {
+		readUser := func() (err error) {
+			w.Person, err = s.readUser(ctx)
 			return err
 		}
-		w.Logins, w.People = s.Voters(ctx)
+		readVoters := func() error {
+			w.Logins, w.People = s.Voters(ctx)
+			return nil
+		}
+		reads = append(reads, readUser, readVoters)
+	}
+	if err := parallel.Do(reads...); err != nil {
+		return err
 	}
 	return s.ReadRights(ctx, w)
+}
+
+// readUser is WhoAmI with a shared answer.
+func (s *Session) readUser(ctx context.Context) (*view.Person, error) {
+	person, err := askOnce(s, "user", func() (*view.Person, error) { return s.WhoAmI(ctx) })
+	if err != nil {
+		return nil, err
+	}
+	return new(*person), nil
 }
 
 // TryReadPerson is ReadPerson for a status, which is still useful if the user stays unknown.
@@ -285,20 +279,19 @@ func (s *Session) ReadChanges(ctx context.Context, w *view.World, from, to strin
 		}
 	}
 
+	var names []string
 	for _, changed := range revision.ConfigMapsToCompare(w.Revision(from), w.Revision(to)) {
-		if w.ConfigMaps[changed.Hash] != nil || w.TooLarge {
-			continue
-		}
-		configMap := &corev1.ConfigMap{}
-		found, err := s.getOptional(ctx, w, changed.Copy, configMap, "configmaps")
-		if err != nil {
-			return err
-		}
-		if found && s.fitsSizeLimit(w, configMap) {
-			w.ConfigMaps[configcopy.NewHasher(nil).ConfigMap(configMap)] = configMap
+		if w.ConfigMaps[changed.Hash] == nil && !w.TooLarge && !slices.Contains(names, changed.Copy) {
+			names = append(names, changed.Copy)
 		}
 	}
-	return nil
+	return getEach(ctx, s, w, "configmaps", names, func(configMap *corev1.ConfigMap) bool {
+		hash := configcopy.NewHasher(nil).ConfigMap(configMap)
+		if w.ConfigMaps[hash] == nil && s.fitsSizeLimit(w, configMap) {
+			w.ConfigMaps[hash] = configMap
+		}
+		return !w.TooLarge
+	})
 }
 
 // readRevision reads the stored revision of a digest, unless the World has it. It reports whether its object exists.
@@ -306,12 +299,15 @@ func (s *Session) readRevision(ctx context.Context, w *view.World, digest string
 	if digest == "" || w.Revisions[digest] != nil || w.TooLarge {
 		return true, nil
 	}
-	object := &appsv1.ControllerRevision{}
-	found, err := s.getOptional(ctx, w, revision.ObjectName(w.Release.Name, digest), object, "controllerrevisions")
-	stored, decodeErr := revision.Decode(object.Data.Raw)
-	if decodeErr == nil && s.fitsSizeLimit(w, stored) {
-		w.Revisions[stored.Digest] = stored
-	}
+	found := false
+	names := []string{revision.ObjectName(w.Release.Name, digest)}
+	err := getEach(ctx, s, w, "controllerrevisions", names, func(object *appsv1.ControllerRevision) bool {
+		found = true
+		if stored, err := revision.Decode(object.Data.Raw); err == nil && s.fitsSizeLimit(w, stored) {
+			w.Revisions[stored.Digest] = stored
+		}
+		return true
+	})
 	return found, err
 }
 
@@ -325,14 +321,14 @@ func (s *Session) fitsSizeLimit(w *view.World, more any) bool {
 	return !w.TooLarge
 }
 
-// releasesAtOnce limits the memory for one request of Releases.
-const releasesAtOnce = 32
+// ReleasesInPage is the size of a page of Releases. A page that needs too much memory gets smaller.
+const ReleasesInPage = 128
 
 // Releases yields the Releases that match a field selector. An error ends the sequence.
 func (s *Session) Releases(ctx context.Context, selector fields.Selector) iter.Seq2[*v1alpha2.Release, error] {
 	return func(yield func(*v1alpha2.Release, error) bool) {
 		filter := &client.ListOptions{Namespace: s.Namespace, FieldSelector: selector}
-		limits := paging.Limits{PageSize: releasesAtOnce}
+		limits := paging.Limits{PageSize: ReleasesInPage}
 		for rel, err := range paging.List[*v1alpha2.Release](ctx, s.Client, &v1alpha2.ReleaseList{}, limits, filter) {
 			if !yield(rel, s.Explain(err, "list", "releases")) {
 				return
@@ -369,8 +365,11 @@ const votesPolicy = "votes-are-personal.countersign.dev"
 
 // Voters returns the credentials and the usernames that can vote. Each is empty if the user cannot read it from the admission policy.
 func (s *Session) Voters(ctx context.Context) (identity.Logins, identity.Rule) {
-	votes := &admissionregistrationv1.ValidatingAdmissionPolicy{}
-	if s.Client.Get(ctx, client.ObjectKey{Name: votesPolicy}, votes) != nil {
+	votes, err := askOnce(s, votesPolicy, func() (*admissionregistrationv1.ValidatingAdmissionPolicy, error) {
+		policy := &admissionregistrationv1.ValidatingAdmissionPolicy{}
+		return policy, s.Client.Get(ctx, client.ObjectKey{Name: votesPolicy}, policy)
+	})
+	if err != nil {
 		return nil, identity.Rule{}
 	}
 	expressions := map[string]string{}

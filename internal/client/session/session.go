@@ -39,8 +39,10 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha2"
 	"github.com/countersign/countersign/internal/approval"
+	"github.com/countersign/countersign/internal/client/progress"
 	"github.com/countersign/countersign/internal/client/view"
 	"github.com/countersign/countersign/internal/server/access"
+	"github.com/countersign/countersign/internal/server/parallel"
 	"github.com/countersign/countersign/internal/workload/rulekinds"
 )
 
@@ -59,6 +61,9 @@ type Session struct {
 	// WhoAmI returns the user that the API server authenticated.
 	WhoAmI func(context.Context) (*view.Person, error)
 	Now    func() time.Time
+
+	// answers is nil unless the session shares them.
+	answers *Answers
 }
 
 // Connect opens a session. Only commands that need a cluster call it, so that help works
@@ -145,6 +150,7 @@ func FromFlags(flags *genericclioptions.ConfigFlags, streams genericiooptions.IO
 		}
 		writer := rest.NewWarningWriter(streams.ErrOut, rest.WarningWriterOptions{Deduplicate: true})
 		config.WarningHandlerWithContext = warningFilter{writer}
+		config.Wrap(progress.CountRequests)
 		return New(config, namespace)
 	}
 }
@@ -191,9 +197,11 @@ func (s *Session) identifyUser(ctx context.Context) (*view.Person, error) {
 }
 
 func (s *Session) isAllowed(ctx context.Context, what authorizationv1.ResourceAttributes) (bool, error) {
-	review := &authorizationv1.SelfSubjectAccessReview{Spec: authorizationv1.SelfSubjectAccessReviewSpec{ResourceAttributes: &what}}
-	err := s.Explain(s.Client.Create(ctx, review), "create", "selfsubjectaccessreviews")
-	return review.Status.Allowed, err
+	return askOnce(s, what, func() (bool, error) {
+		review := &authorizationv1.SelfSubjectAccessReview{Spec: authorizationv1.SelfSubjectAccessReviewSpec{ResourceAttributes: &what}}
+		err := s.Explain(s.Client.Create(ctx, review), "create", "selfsubjectaccessreviews")
+		return review.Status.Allowed, err
+	})
 }
 
 // isAllowedOnReleases reports whether RBAC allows the user a verb on the Releases in the namespace of the session.
@@ -209,28 +217,27 @@ func (s *Session) isAllowedOnReleases(ctx context.Context, verb string) (bool, e
 // ReadRights adds the approval rules that RBAC allows the user. The webhook checks the same
 // permissions when the user votes.
 func (s *Session) ReadRights(ctx context.Context, w *view.World) error {
+	if s.answers == nil {
+		s = s.Sharing(&Answers{}) // each permitted rule asks whether the user is unrestricted
+	}
 	person := w.Person
-	rules := approval.RulesByRBAC(w.Applicable())
-	ask := access.Question(s.isAllowed)
-	for _, id := range rules {
-		permits, err := ask.Permits(ctx, s.Namespace, id)
-		if err != nil {
-			return err
+	readRules := func() error {
+		rules := approval.RulesByRBAC(w.Applicable())
+		ask := access.Question(s.isAllowed)
+		permits, err := parallel.Map(ObjectsAtOnce, rules, func(id string) (bool, error) { return ask.Permits(ctx, s.Namespace, id) })
+		for i, id := range rules {
+			if permits[i] {
+				person.Permitted = append(person.Permitted, id)
+			}
 		}
-		if permits {
-			person.Permitted = append(person.Permitted, id)
+		if err == nil && len(rules) > 0 && len(person.Permitted) == 0 {
+			person.Unrestricted, err = ask.Unrestricted(ctx, s.Namespace)
 		}
+		return err
 	}
-
-	var err error
-	if len(rules) > 0 && len(person.Permitted) == 0 {
-		person.Unrestricted, err = ask.Unrestricted(ctx, s.Namespace)
-		if err != nil {
-			return err
-		}
-	}
-
-	mayPatch, err := s.isAllowedOnReleases(ctx, "patch")
-	person.ReadOnly = !mayPatch
-	return err
+	return parallel.Do(readRules, func() error {
+		mayPatch, err := s.isAllowedOnReleases(ctx, "patch")
+		person.ReadOnly = !mayPatch
+		return err
+	})
 }
