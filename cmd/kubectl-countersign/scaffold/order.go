@@ -4,7 +4,6 @@
 package scaffold
 
 import (
-	"cmp"
 	"regexp"
 	"slices"
 
@@ -12,23 +11,41 @@ import (
 
 	"github.com/countersign/countersign/internal/workload/hazard"
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/util/sets"
 )
 
 // rankDeployments sorts the Deployments by how much each looks like the entry point.
 func (a *application) rankDeployments() []*appsv1.Deployment {
-	servers := slices.DeleteFunc(slices.Clone(a.deployments), func(deployment *appsv1.Deployment) bool { return !a.isServer(deployment) })
+	servers := sets.New[*appsv1.Deployment]()
+	for _, deployment := range a.deployments {
+		if a.isServer(deployment) {
+			servers.Insert(deployment)
+		}
+	}
+	// An earlier criterion decides before a later one, and the higher value wins.
+	criteria := map[*appsv1.Deployment][]int{}
+	for _, deployment := range a.deployments {
+		criteria[deployment] = []int{
+			int(a.exposureOf(deployment)),
+			oneIf(servers.Has(deployment)),
+			oneIf(!hasNoService(a.profileOf(deployment))),
+			oneIf(!a.isBackend(deployment, servers)),
+			oneIf(!adminName.MatchString(deployment.Name)),
+			oneIf(frontendName.MatchString(deployment.Name)),
+			oneIf(a.isBlueGreen(deployment)),
+			a.findReachable(deployment, servers).Len(),
+		}
+	}
 	return slices.SortedStableFunc(slices.Values(a.deployments), func(x, y *appsv1.Deployment) int {
-		return -cmp.Or(
-			cmp.Compare(a.exposureOf(x), a.exposureOf(y)),
-			compareBools(slices.Contains(servers, x), slices.Contains(servers, y)),
-			compareBools(!hasNoService(a.profileOf(x)), !hasNoService(a.profileOf(y))),
-			compareBools(!a.isBackend(x, servers), !a.isBackend(y, servers)),
-			compareBools(!adminName.MatchString(x.Name), !adminName.MatchString(y.Name)),
-			compareBools(frontendName.MatchString(x.Name), frontendName.MatchString(y.Name)),
-			compareBools(a.isBlueGreen(x), a.isBlueGreen(y)),
-			cmp.Compare(len(a.listReachable(x, servers)), len(a.listReachable(y, servers))),
-		)
+		return slices.Compare(criteria[y], criteria[x])
 	})
+}
+
+func oneIf(condition bool) int {
+	if condition {
+		return 1
+	}
+	return 0
 }
 
 // Names matter because most charts have no Ingress by default, and an image can contain its backends' names.
@@ -41,10 +58,11 @@ var (
 // terminates the blue/green workloads in this order.
 func (a *application) putCallersFirst() (sorted []*appsv1.Deployment) {
 	remaining := slices.Clone(a.ranking)
+	callers := sets.New(a.listBlueGreen()...)
 	for len(remaining) > 0 {
-		callers := a.onlyBlueGreen(remaining)
 		next := slices.IndexFunc(remaining, func(deployment *appsv1.Deployment) bool { return !a.isBackend(deployment, callers) })
 		sorted = append(sorted, remaining[next])
+		callers.Delete(remaining[next])
 		remaining = slices.Delete(remaining, next, next+1)
 	}
 	return sorted
@@ -58,32 +76,19 @@ func (a *application) isServer(deployment *appsv1.Deployment) bool {
 
 // isBackend reports whether a member of a group calls a Deployment. A call within a cycle does not count, so every group has a
 // member that is no backend.
-func (a *application) isBackend(deployment *appsv1.Deployment, group []*appsv1.Deployment) bool {
-	reachable := a.listReachable(deployment, group)
-	return slices.ContainsFunc(group, func(caller *appsv1.Deployment) bool {
-		callsIt := slices.ContainsFunc(a.calls[caller], func(c call) bool { return c.backend == deployment })
-		return callsIt && !slices.Contains(reachable, caller)
-	})
+func (a *application) isBackend(deployment *appsv1.Deployment, group sets.Set[*appsv1.Deployment]) bool {
+	callers := group.Intersection(sets.New(a.callers[deployment]...))
+	return callers.Len() > 0 && !a.findReachable(deployment, group).IsSuperset(callers)
 }
 
-// compareBools sorts false before true.
-func compareBools(x, y bool) int {
-	switch {
-	case x == y:
-		return 0
-	case x:
-		return 1
-	}
-	return -1
-}
-
-// listReachable returns a Deployment, and its direct and indirect backends within a group.
-func (a *application) listReachable(start *appsv1.Deployment, group []*appsv1.Deployment) []*appsv1.Deployment {
-	reached := []*appsv1.Deployment{start}
-	for i := 0; i < len(reached); i++ {
-		for _, c := range a.calls[reached[i]] {
-			if !slices.Contains(reached, c.backend) && slices.Contains(group, c.backend) {
-				reached = append(reached, c.backend)
+// findReachable returns a Deployment, and its direct and indirect backends within a group.
+func (a *application) findReachable(start *appsv1.Deployment, group sets.Set[*appsv1.Deployment]) sets.Set[*appsv1.Deployment] {
+	reached := sets.New(start)
+	for queue := []*appsv1.Deployment{start}; len(queue) > 0; queue = queue[1:] {
+		for _, c := range a.calls[queue[0]] {
+			if !reached.Has(c.backend) && group.Has(c.backend) {
+				reached.Insert(c.backend)
+				queue = append(queue, c.backend)
 			}
 		}
 	}

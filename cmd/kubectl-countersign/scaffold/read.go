@@ -45,7 +45,7 @@ func All[T Object](manifests Manifests) (all []T) {
 // Find returns the object with a kind and a name, or nil.
 func (m Manifests) Find(kind, name string) Object {
 	for _, object := range m {
-		if KindOf(object) == kind && object.GetName() == name {
+		if object.GetName() == name && KindOf(object) == kind {
 			return object
 		}
 	}

@@ -57,7 +57,11 @@ type application struct {
 	// proposals has the rule that chose each Deployment's strategy, by name.
 	proposals map[string]rule
 	// calls has the calls of each Deployment, as far as the manifests show them.
-	calls        map[*appsv1.Deployment][]call
+	calls map[*appsv1.Deployment][]call
+	// callers has the Deployments that call each Deployment.
+	callers map[*appsv1.Deployment][]*appsv1.Deployment
+	// selected has the workloads that each Service selects, with the strategies so far. See selectWorkloads.
+	selected     map[*corev1.Service][]*v1alpha2.Workload
 	ingressRules []ingressRule
 	// serving names the workloads behind the listed Services. Only they can have checks.
 	serving map[string]bool
@@ -119,6 +123,7 @@ func newApplication(manifests Manifests) *application {
 		cronJobs:     All[*batchv1.CronJob](listable),
 		proposals:    map[string]rule{},
 		calls:        map[*appsv1.Deployment][]call{},
+		callers:      map[*appsv1.Deployment][]*appsv1.Deployment{},
 		ingressRules: readIngressRules(listable),
 		serving:      map[string]bool{},
 		mentioned:    map[objectID]bool{},
@@ -129,14 +134,19 @@ func newApplication(manifests Manifests) *application {
 	for _, service := range All[*corev1.Service](listable) {
 		a.services = append(a.services, withTargetPorts(service))
 	}
+	a.selectWorkloads()
 	for _, deployment := range a.deployments {
 		a.calls[deployment] = a.findCalls(deployment)
+		for _, c := range a.calls[deployment] {
+			a.callers[c.backend] = append(a.callers[c.backend], deployment)
+		}
 	}
 	for _, deployment := range a.deployments {
 		a.proposals[deployment.Name] = proposeStrategy(a.profileOf(deployment))
 	}
 	a.ranking = a.rankDeployments()
 	a.deployments = a.putCallersFirst()
+	a.selectWorkloads()
 	return a
 }
 
@@ -161,10 +171,8 @@ func (a *application) isBlueGreen(deployment *appsv1.Deployment) bool {
 	return a.proposals[deployment.Name].strategy == v1alpha2.BlueGreen
 }
 
-func (a *application) listBlueGreen() []*appsv1.Deployment { return a.onlyBlueGreen(a.ranking) }
-
-func (a *application) onlyBlueGreen(deployments []*appsv1.Deployment) []*appsv1.Deployment {
-	return slices.DeleteFunc(slices.Clone(deployments), func(deployment *appsv1.Deployment) bool { return !a.isBlueGreen(deployment) })
+func (a *application) listBlueGreen() []*appsv1.Deployment {
+	return slices.DeleteFunc(slices.Clone(a.ranking), func(deployment *appsv1.Deployment) bool { return !a.isBlueGreen(deployment) })
 }
 
 // withTargetPorts applies the API server's default, which rendered manifests lack.
@@ -241,11 +249,9 @@ func (a *application) workloadOf(deployment *appsv1.Deployment) *v1alpha2.Worklo
 	return &v1alpha2.Workload{Kind: v1alpha2.Deployment, Name: deployment.Name, Strategy: strategy, Template: deployment.Spec.Template}
 }
 
-// selectedBy returns the Deployments and StatefulSets that a Service selects. The operator routes a listed Service to the first one.
-func (a *application) selectedBy(service *corev1.Service) []*v1alpha2.Workload {
-	if service.Spec.Type == corev1.ServiceTypeExternalName {
-		return nil
-	}
+// selectWorkloads finds the Deployments and StatefulSets that each Service selects. The operator routes a listed Service to the first
+// one, which depends on their strategies and their order.
+func (a *application) selectWorkloads() {
 	var workloads []v1alpha2.Workload
 	for _, deployment := range a.deployments {
 		workloads = append(workloads, *a.workloadOf(deployment))
@@ -253,13 +259,18 @@ func (a *application) selectedBy(service *corev1.Service) []*v1alpha2.Workload {
 	for _, set := range a.statefulSets {
 		workloads = append(workloads, *workloadOfStatefulSet(set))
 	}
-	return servicespec.Selected(service.Spec.Selector, service.Spec.Ports, workloads)
+	a.selected = map[*corev1.Service][]*v1alpha2.Workload{}
+	for _, service := range a.services {
+		if service.Spec.Type != corev1.ServiceTypeExternalName {
+			a.selected[service] = servicespec.Selected(service.Spec.Selector, service.Spec.Ports, workloads)
+		}
+	}
 }
 
 // backendsOf returns the workloads that serve a Service's requests without Countersign. Charts often give a queue consumer the
 // labels of their web Pods, but not their port.
 func (a *application) backendsOf(service *corev1.Service) []*v1alpha2.Workload {
-	selected := a.selectedBy(service)
+	selected := a.selected[service]
 	withPort := slices.DeleteFunc(slices.Clone(selected), func(workload *v1alpha2.Workload) bool {
 		return !servicespec.DeclaresTargetPort(workload.Template.Spec, service.Spec.Ports)
 	})
@@ -353,7 +364,7 @@ func (a *application) addServices() {
 			a.explainRuntimeSelector(service)
 			continue
 		}
-		target := a.selectedBy(service)[0]
+		target := a.selected[service][0]
 		switch cutOff := a.statefulSetCutOffBy(service, target); {
 		case !slices.ContainsFunc(backends, isNamed(target.Name)):
 			a.leaveOutside(service, "would route to "+describeWorkload(target)+", which lacks its port. Make its selector more specific.")

@@ -66,7 +66,7 @@ func (a *application) explainRuntimeSelector(service *corev1.Service) {
 // statefulSetCutOffBy names a StatefulSet that would lose its clients or the DNS names of its Pods if a Service routed only to target.
 func (a *application) statefulSetCutOffBy(service *corev1.Service, target *v1alpha2.Workload) string {
 	for _, set := range a.statefulSets {
-		namesItsPods := set.Spec.ServiceName == service.Name && slices.ContainsFunc(a.selectedBy(service), isNamed(set.Name))
+		namesItsPods := set.Spec.ServiceName == service.Name && slices.ContainsFunc(a.selected[service], isNamed(set.Name))
 		if set.Name != target.Name && (namesItsPods || slices.ContainsFunc(a.backendsOf(service), isNamed(set.Name))) {
 			return set.Name
 		}
