@@ -13,6 +13,8 @@ import (
 const (
 	// RecordTypeLabel is the type of the record, such as Switch.
 	RecordTypeLabel = "countersign.dev/record-type"
+	// RecordNumberLabel is the number of the record, so that an export can ask for the new ones. Version 0.5.0 did not write it.
+	RecordNumberLabel = "countersign.dev/record-number"
 	// RecordNamespaceLabel is the namespace of its Release. ReleaseLabel is the name.
 	RecordNamespaceLabel = "countersign.dev/namespace"
 )

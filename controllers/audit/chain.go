@@ -293,7 +293,7 @@ func newControlRecord(c record.Control) *record.Record {
 func (c *Chain) newAuditRecord(r *record.Record, line []byte) *v1alpha2.AuditRecord {
 	o := &v1alpha2.AuditRecord{Data: record.Pack(line), Summary: summaryOf(r)}
 	o.Name = v1alpha2.AuditRecordName(r.Number)
-	o.Labels = map[string]string{v1alpha2.RecordTypeLabel: string(r.Type)}
+	o.Labels = map[string]string{v1alpha2.RecordTypeLabel: string(r.Type), v1alpha2.RecordNumberLabel: strconv.FormatInt(r.Number, 10)}
 	if r.Release.Name != "" {
 		o.Labels[v1alpha2.RecordNamespaceLabel] = r.Release.Namespace
 		o.Labels[v1alpha2.ReleaseLabel] = r.Release.Name

@@ -4,15 +4,18 @@
 package integration
 
 import (
+	"context"
 	"crypto/rand"
 	"fmt"
 	"testing"
 	"time"
 
 	"k8s.io/apimachinery/pkg/api/meta"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/countersign/countersign/api/v1alpha2"
 	auditrecord "github.com/countersign/countersign/internal/approval/record"
+	"github.com/countersign/countersign/internal/client/archive"
 	"github.com/countersign/countersign/test/framework"
 )
 
@@ -84,4 +87,37 @@ func TestFullAuditTrailWaitsForAConfirmedExport(t *testing.T) {
 	}
 	p.says(t, "erin", true, confirm, "which has records 1 to")
 	p.says(t, "erin", true, []string{"audit", "list", dir}, "Promote", "Verified")
+}
+
+// countingReader counts the AuditRecords in its lists.
+type countingReader struct {
+	client.Reader
+	listed int
+}
+
+func (r *countingReader) List(ctx context.Context, list client.ObjectList, options ...client.ListOption) error {
+	err := r.Reader.List(ctx, list, options...)
+	r.listed += meta.LenList(list)
+	return err
+}
+
+func TestAnExportDownloadsOnlyTheNewRecords(t *testing.T) {
+	exclusivePool.join(t)
+	plane := planeOf(t)
+	plane.withoutProcesses(t, plane.cluster.Operator)
+	trail := newChainStage(t)
+	chain := trail.leader()
+	dir := t.TempDir()
+
+	// Each export after the first also reads the last record of the archive. The second one goes from 9 to 10 records.
+	for _, step := range []struct{ appended, listed int }{{9, 9}, {3, 4}, {0, 1}} {
+		for range step.appended {
+			appendRecords(t, chain, &auditrecord.Record{Type: auditrecord.TypeControl, Control: &auditrecord.Control{Kind: "Padding"}})
+		}
+		reader := &countingReader{Reader: trail.client}
+		added, err := archive.ExportCluster(t.Context(), reader, dir)
+		if err != nil || int(added) != step.appended || reader.listed != step.listed {
+			t.Errorf("after %d new records, the export has listed %d and added %d: %v", step.appended, reader.listed, added, err)
+		}
+	}
 }

@@ -19,11 +19,12 @@ import (
 	"github.com/countersign/countersign/internal/approval/record"
 	"github.com/countersign/countersign/internal/server/paging"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/labels"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
 const (
-	pageSize     = 200
+	pageSize     = 500
 	segmentBytes = 8 << 20
 )
 
@@ -100,7 +101,8 @@ func ExportCluster(ctx context.Context, c client.Reader, dir string) (int64, err
 	}
 
 	var newest int64
-	for stored, err := range paging.List[*v1alpha2.AuditRecord](ctx, c, &v1alpha2.AuditRecordList{}, paging.Limits{PageSize: pageSize}) {
+	filter := client.MatchingLabelsSelector{Selector: selectFrom(ctx, c, w.last)}
+	for stored, err := range paging.List[*v1alpha2.AuditRecord](ctx, c, &v1alpha2.AuditRecordList{}, paging.Limits{PageSize: pageSize}, filter) {
 		if apierrors.IsForbidden(err) {
 			err = fmt.Errorf("%w\nThe ClusterRole countersign-release-auditor allows this", err)
 		}
@@ -119,6 +121,17 @@ func ExportCluster(ctx context.Context, c client.Reader, dir string) (int64, err
 		return 0, fmt.Errorf("the cluster's chain ends at record %d, and the archive at record %d\n%s", newest, w.last, otherChainAdvice)
 	}
 	return w.added, w.savePending()
+}
+
+// selectFrom selects a record and all later ones. If the cluster lacks that record or its label, it selects all records.
+func selectFrom(ctx context.Context, c client.Reader, number int64) labels.Selector {
+	var first v1alpha2.AuditRecord
+	err := c.Get(ctx, client.ObjectKey{Name: v1alpha2.AuditRecordName(number)}, &first)
+	if err != nil || first.Labels[v1alpha2.RecordNumberLabel] == "" { // the list reports an error that lasts
+		return labels.Everything()
+	}
+	selector, _ := labels.Parse(fmt.Sprint(v1alpha2.RecordNumberLabel, ">", number-1)) // it has only a key and a number
+	return selector
 }
 
 const otherChainAdvice = "The archive is from another cluster, or the chain was replaced. Keep it, and export into a new directory"
