@@ -4,6 +4,7 @@
 package simulation
 
 import (
+	"context"
 	"encoding/json"
 	"maps"
 	"strings"
@@ -76,6 +77,11 @@ func (s *sim) writeService(u user, next *corev1.Service) bool {
 	isReviewed := isOurs(have) || (s.weather.guards && s.server.get(indexKey) != nil)
 	if isReviewed && !s.down {
 		handler := webhook.ServiceWebhook{ConfigWebhook: s.configWebhook(false), Live: s.handler.Live}
+		isTooLarge := next.Size() > maxServiceBytes
+		if isTooLarge && !handler.Handle(context.Background(), admissionRequest(s, u, have, admitted)).Allowed {
+			s.logf("%s cannot write Service %s, because it is too large", u.name, next.Name)
+			return false
+		}
 		admitted = s.admitObject(handler.Handle, u, have, next)
 	}
 	write := s.server.update
