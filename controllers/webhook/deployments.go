@@ -42,7 +42,7 @@ const DeploymentPath = "/mutate-apps-v1-deployment"
 const maxHashedBytes = 512 << 10
 
 // DeploymentWebhook signs who changes a Deployment, StatefulSet or CronJob in a governed namespace. It does so for all of these objects,
-// because Helm creates them before their Release. It denies only what it cannot read, and scaling or requests that would have no effect.
+// because Helm creates them before their Release. It denies only what it cannot read, what exceeds a limit, and requests without an effect.
 //
 // It also keeps the objects in spec.workloads from starting Pods of their templates, and gives them the status from package mirror.
 type DeploymentWebhook struct {
@@ -148,6 +148,11 @@ func (w *DeploymentWebhook) Handle(ctx context.Context, req admission.Request) a
 		return allowConfig(ctx, req, response, err)
 	}
 
+	if contentChanged {
+		if why := describeLimitsOfSource(ctx, w.Live, client.ObjectKey{Namespace: req.Namespace, Name: release}, stored, sent); why != "" {
+			return admission.Denied(why)
+		}
+	}
 	response.Patches = append(response.Patches, rebaseManifest(req, stored, sent)...)
 
 	// Tell the user why the request does not have its usual effect.

@@ -34,7 +34,7 @@ import (
 const ServicePath = "/mutate-v1-service"
 
 // ServiceWebhook lets users apply the manifest of a Service that the operator routes. It restores what the operator
-// wrote. It denies nothing that it can read: the policies only-releases-route-traffic and no-foreign-endpoints check the result.
+// wrote. It denies only what is too large: the policies only-releases-route-traffic and no-foreign-endpoints check the result.
 //
 // It also signs who writes the ports of each Service in a governed namespace, because a Release can list that Service later.
 type ServiceWebhook struct {
@@ -126,6 +126,9 @@ func (w ServiceWebhook) describeWaitingPorts(ctx context.Context, svc *corev1.Se
 
 // handleUnownedService reviews the creation of a Service, or the change of a Service that no Release owns.
 func (w ServiceWebhook) handleUnownedService(ctx context.Context, req admission.Request, stored, sent *corev1.Service) admission.Response {
+	if why := describeLimitsOfService(ctx, w.Live, req.Namespace, sent); why != "" && sent.Size() > stored.Size() {
+		return admission.Denied(why)
+	}
 	admitted := servicespec.Admitted{Service: sent.DeepCopy(), NewPortsHash: servicespec.ManifestHash(sent)}
 	admitted.Annotations = editableCopy(sent.Annotations)
 	if len(req.OldObject.Raw) > 0 {

@@ -298,6 +298,7 @@ func (w *Webhook) stepsFor(ctx context.Context, r *request) ([]reviewStep, error
 		w.checkRequirements,
 		w.checkTemplate,
 		w.checkWorkloads,
+		w.checkLimits,
 		w.checkStrategy,
 		w.checkJobContainers,
 		w.checkHooks,

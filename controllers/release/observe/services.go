@@ -293,15 +293,8 @@ func epochOf(svc *corev1.Service, statusEpoch int64) int64 {
 	return epoch
 }
 
-// maxServiceLabels is the maximum number of labels of a Service that a Release owns, because
-// the policy only-releases-route-traffic checks each label.
-const maxServiceLabels = 256
-
 // serviceTypeTooLarge is the type of a Service that the operator could not read because of its size.
 const serviceTypeTooLarge corev1.ServiceType = "TooLarge"
-
-// maxServiceBytes is the maximum size of a Service that a Release owns. The policy only-releases-route-traffic enforces it.
-const maxServiceBytes = 64 << 10
 
 // whyUnsupported says why the operator cannot switch a Service, and how to fix that.
 func whyUnsupported(svc *corev1.Service) string {
@@ -319,10 +312,8 @@ func whyUnsupported(svc *corev1.Service) string {
 		return "" // an admission policy protects its metadata since the Release took ownership
 	case findRoutingLabel(svc) != "":
 		return fmt.Sprintf("has the label %s, so kube-proxy can ignore it. Remove the label", findRoutingLabel(svc))
-	case len(svc.Labels) > maxServiceLabels:
-		return fmt.Sprintf("has %d labels, but only %d are allowed. Remove some", len(svc.Labels), maxServiceLabels)
-	case svc.Size() > maxServiceBytes:
-		return fmt.Sprintf("has %d KiB, but only %d KiB are allowed. Remove labels and annotations", svc.Size()>>10, maxServiceBytes>>10)
+	case servicespec.ExceededLimit(svc) != "":
+		return servicespec.ExceededLimit(svc)
 	case len(svc.OwnerReferences) > 0:
 		owner := svc.OwnerReferences[0]
 		return fmt.Sprintf("belongs to %s %s, so Kubernetes deletes both together. Remove metadata.ownerReferences from the Service",

@@ -12,18 +12,10 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation"
 )
 
-// MaxCopies is the maximum number of snapshots in the status of a Release.
-const MaxCopies = 64
-
 // configProblems returns the mistakes in the references to ConfigMaps and Secrets, and in spec.config.live.
 func configProblems(spec resolved.Spec) (problems []string) {
 	copied, live := configcopy.Split(spec)
-	if len(copied) > MaxCopies {
-		problems = append(problems, fmt.Sprintf(
-			"the workloads, Jobs and checks use %d ConfigMaps and Secrets, but the operator can snapshot only %d; combine some of "+
-				"them, or add some to spec.config.live",
-			len(copied), MaxCopies))
-	}
+	problems = CopyCountProblems(len(copied))
 
 	used := slices.Clone(live)
 	for _, source := range copied {

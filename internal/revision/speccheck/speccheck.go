@@ -64,16 +64,9 @@ func serviceNameProblems(services []v1alpha2.ServiceRef) (problems []string) {
 	return problems
 }
 
-// maxContainers limits the memory that the operator needs for the state of each container.
-const maxContainers = 64
-
 // CommonProblems returns the mistakes that every Pod template can have. at is the path of the template, for messages.
-func CommonProblems(at string, t corev1.PodTemplateSpec) (problems []string) {
-	if n := len(t.Spec.InitContainers) + len(t.Spec.Containers); n > maxContainers {
-		problems = append(problems, fmt.Sprintf(
-			"%s.spec has %d containers, but only %d are allowed; move some to other Pods", at, n, maxContainers))
-	}
-	return append(problems, reservedKeyProblems(at+".metadata.labels", t.Labels)...)
+func CommonProblems(at string, t corev1.PodTemplateSpec) []string {
+	return append(containerCountProblems(at, t.Spec), reservedKeyProblems(at+".metadata.labels", t.Labels)...)
 }
 
 // podProblems returns the mistakes that the template of any workload can have.

@@ -10,14 +10,10 @@ import (
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
-	"k8s.io/utils/ptr"
 
 	"github.com/countersign/countersign/api/v1alpha2"
 	"github.com/countersign/countersign/internal/revision/resolved"
 )
-
-// maxInPlaceBytes limits the size of an in-place workload, because the operator stores each version of it.
-const maxInPlaceBytes = 64 << 10
 
 // duplicateProblems reports workloads that share a name or a source.
 func duplicateProblems(workloads []resolved.Workload) (problems []string) {
@@ -41,15 +37,7 @@ func workloadProblems(workload resolved.Workload) (problems []string) {
 	if workload.Unread {
 		return nil
 	}
-	size := workload.Template.Size() + workload.CronJob.Size()
-	for _, claim := range ptr.Deref(workload.Layout, v1alpha2.StatefulSetLayout{}).VolumeClaimTemplates {
-		size += claim.Size()
-	}
-	if size > maxInPlaceBytes && workload.Strategy == v1alpha2.InPlace {
-		problems = append(problems, fmt.Sprintf(
-			"%s has %d KiB, but only %d KiB are allowed; move large values into ConfigMaps",
-			workload.SpecPath(), size>>10, maxInPlaceBytes>>10))
-	}
+	problems = inPlaceSizeProblems(workload)
 	if workload.Kind == v1alpha2.CronJobKind {
 		return append(problems, cronJobProblems(workload)...)
 	}
