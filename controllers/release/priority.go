@@ -89,6 +89,9 @@ func (r *Reconciler) enqueue(find handler.MapFunc, priority func(before, after c
 			rel := &v1alpha2.Release{} // If the read fails, fewer events are delayed.
 			_ = r.cache.Get(ctx, request.NamespacedName, rel, client.UnsafeDisableDeepCopy)
 			options := priorityqueue.AddOpts{Priority: new(priority(before, after)), After: EventDelay(rel, before, after)}
+			if *options.Priority == rollbackPriority && echoOf(before, after) == nil {
+				r.overtaken.Store(request.NamespacedName, true)
+			}
 			q.(priorityqueue.PriorityQueue[reconcile.Request]).AddWithOpts(options, request)
 		}
 	}

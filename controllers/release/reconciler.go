@@ -8,6 +8,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"sync"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -105,6 +106,8 @@ type Reconciler struct {
 	WebURL string
 	// Scope has the watched namespaces. Defaults to all.
 	Scope scope.Scope
+	// Concurrency is the number of requests that one reconcile may send at the same time. Defaults to 1.
+	Concurrency int
 	// Reporter is optional.
 	Reporter Reporter
 
@@ -112,10 +115,13 @@ type Reconciler struct {
 	cache  client.Reader
 	memory memory
 	turns  turns
+	// overtaken has the Releases with an urgent event since their last reconcile began.
+	overtaken sync.Map
 }
 
 // Reconcile handles one Release: read, decide, confirm, commit, act, report.
 func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reconcile.Result, error) {
+	r.overtaken.Delete(req.NamespacedName)
 	if r.turns.has(req.NamespacedName) { // It may no longer need its turn.
 		defer r.turns.end(req.NamespacedName)
 	}
@@ -245,12 +251,17 @@ func (r *Reconciler) carryOut(
 	rel.Labels = w.Release.Labels // they can come from a source
 	learned := r.memory.of(rel)
 	actor := &act.Actor{
-		Client:     act.WithDebugLog(r.Client),
-		Live:       r.Live,
-		Hasher:     r.Hasher,
-		Now:        r.Now,
-		HookConfig: w.ConfigOfHooks(),
-		Written:    learned.written,
+		Client:      act.WithDebugLog(r.Client),
+		Live:        r.Live,
+		Hasher:      r.Hasher,
+		Now:         r.Now,
+		HookConfig:  w.ConfigOfHooks(),
+		Written:     learned.written,
+		Concurrency: r.Concurrency,
+		IsOvertaken: func() bool {
+			_, isOvertaken := r.overtaken.Load(client.ObjectKeyFromObject(rel))
+			return isOvertaken
+		},
 		Append: func(ctx context.Context, a effect.Append) error {
 			defer r.turns.end(client.ObjectKeyFromObject(rel))
 			return r.appendNow(ctx, w, a)

@@ -43,6 +43,9 @@ const (
 	configIndex  = "spec.template.config"
 )
 
+// requestsAtOnce lets a switch of the most Services that a Release can list take two round trips.
+const requestsAtOnce = 16
+
 // Options configures SetupWithManager.
 type Options struct {
 	// ReconcileAll triggers a reconcile of all Releases. It receives an event when the state of
@@ -55,7 +58,7 @@ type Options struct {
 }
 
 // SetupWithManager adds the controller to a manager. It sets the fields that depend on the manager: Client, Live, Slices,
-// Sources, Checks, Authorizer, Memory and Background. The caller sets the other fields. Background work ends with ctx.
+// Sources, Checks, Authorizer, Memory, Concurrency and Background. The caller sets the other fields. Background work ends with ctx.
 func (r *Reconciler) SetupWithManager(ctx context.Context, mgr ctrl.Manager, o Options) error {
 	// Checks and background work cause a reconcile of their Release through this channel.
 	changed := make(chan event.GenericEvent, 256)
@@ -95,6 +98,7 @@ func (r *Reconciler) SetupWithManager(ctx context.Context, mgr ctrl.Manager, o O
 	r.Slices = foreign
 	r.Sources = sources
 	r.Checks = runner
+	r.Concurrency = requestsAtOnce
 	r.Authorizer = authorizer
 	r.Memory = &observe.Memory{}
 	r.Background = func(release types.NamespacedName, work func(context.Context) bool) {

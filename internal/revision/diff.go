@@ -375,12 +375,18 @@ func (r *Revision) AsWritten(w *v1alpha2.Workload) *v1alpha2.Workload {
 
 	for _, containers := range [][]corev1.Container{w.Pod().Spec.InitContainers, w.Pod().Spec.Containers} {
 		for i, c := range containers {
-			if slices.Contains(r.Images, c.Image) {
-				containers[i].Image, _, _ = strings.Cut(c.Image, "@")
-			}
+			containers[i].Image = r.imageAsWritten(c.Image)
 		}
 	}
 	return w
+}
+
+// imageAsWritten removes the digest that the operator has added to a tag.
+func (r *Revision) imageAsWritten(image string) string {
+	if slices.Contains(r.Images, image) {
+		image, _, _ = strings.Cut(image, "@")
+	}
+	return image
 }
 
 // fieldsExcept returns the JSON fields of a value, except for some.

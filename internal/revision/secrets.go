@@ -8,6 +8,9 @@ import (
 	"slices"
 	"strings"
 
+	"k8s.io/apimachinery/pkg/util/sets"
+
+	"github.com/countersign/countersign/api/v1alpha2"
 	"github.com/countersign/countersign/internal/text/jsondiff"
 )
 
@@ -50,6 +53,10 @@ func ChangesOnlySecrets(before, after *Revision) bool {
 	}
 	// The templates of a promoted revision can have additions from admission, which the same manifests do not show.
 	hasSameManifests := before.SpecHash == after.SpecHash && slices.Equal(before.Sources, after.Sources)
+	hasOtherImages := !hasSameManifests && !before.writtenImages().Equal(after.writtenImages())
+	if hasOtherImages || slices.ContainsFunc(after.Config, before.lacksConfigMap) {
+		return false // Most candidates end here, without the cost of a diff.
+	}
 	changesSecret := false
 	for _, section := range Diff(before, after, nil) {
 		switch {
@@ -68,6 +75,22 @@ func ChangesOnlySecrets(before, after *Revision) bool {
 		}
 	}
 	return changesSecret
+}
+
+// lacksConfigMap reports whether a snapshot is of a ConfigMap whose data the revision does not have.
+func (r *Revision) lacksConfigMap(c v1alpha2.ConfigSnapshot) bool {
+	return c.Kind == v1alpha2.ConfigMap && !slices.ContainsFunc(r.Config, func(own v1alpha2.ConfigSnapshot) bool { return own.Hash == c.Hash })
+}
+
+func (r *Revision) writtenImages() sets.Set[string] {
+	images := sets.New[string]()
+	for i := range r.Workloads {
+		containers := r.Workloads[i].Pod().Spec.Containers
+		for k := range containers {
+			images.Insert(r.imageAsWritten(containers[k].Image))
+		}
+	}
+	return images
 }
 
 // A new Secret value can need an entry in spec.immediateHooks, because its upgrade creates a hook. That list needs no approval to count.

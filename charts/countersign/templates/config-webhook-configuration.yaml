@@ -303,10 +303,11 @@ webhooks:
     matchExpressions:
     - {key: countersign.dev/release, operator: DoesNotExist}
   matchConditions:
-  - name: not-an-autoscaler-of-kubernetes # it reads no warning
+  - name: not-scaled-by-kubernetes-or-the-operator # they read no warning
     expression: >-
       request.?subResource.orValue('') != 'scale' ||
-      !request.userInfo.username.startsWith('system:serviceaccount:kube-system:') && request.userInfo.username != 'system:kube-controller-manager'
+      !request.userInfo.username.startsWith('system:serviceaccount:kube-system:') &&
+      request.userInfo.username != 'system:kube-controller-manager' && !request.userInfo.username.endsWith(':countersign-operator')
   rules:
   - apiGroups: [apps]
     apiVersions: ["*"]

@@ -64,6 +64,10 @@ type Actor struct {
 	Now    func() time.Time
 	// HookConfig has the ConfigMaps and Secrets that are hooks, as World.ConfigOfHooks returns them.
 	HookConfig map[v1alpha2.ConfigRef]string
+	// Concurrency is the number of requests that may run at the same time. Defaults to 1.
+	Concurrency int
+	// IsOvertaken reports whether something has happened since the decision that can cause a rollback. Optional.
+	IsOvertaken func() bool
 	// Append stores records for auditors.
 	Append func(context.Context, effect.Append) error
 	// Written gets the Pod templates that Do writes. It must not be nil.
@@ -76,20 +80,33 @@ type Actor struct {
 	owned []effect.DisownFields
 }
 
-// Do carries out the actions in order, and stops at the first error. If the API server rejects a write that no other
+// Do carries out the actions in order, wave by wave, and stops at the first error. If the API server rejects a write that no other
 // one depends on, Do returns that error at the end. rel must have the committed status.
 func (a *Actor) Do(ctx context.Context, rel *v1alpha2.Release, actions []effect.Action) (denied error) {
-	for i, action := range actions {
-		err := a.doAction(WithReason(ctx, action.Why()), rel, action)
+	hasProgressed := false // so that a Release that stays urgent still gets all its writes
+	for len(actions) > 0 {
+		wave := a.nextWave(actions)
+		actions = actions[len(wave):]
+		if canWait(wave[0]) && hasProgressed && a.IsOvertaken != nil && a.IsOvertaken() {
+			return ChangedError("the urgency of the Release")
+		}
+		hasProgressed = hasProgressed || canWait(wave[0])
+
+		var failed error
+		for i, err := range a.doWave(ctx, rel, wave) {
+			if IsDenied(err) && isIndependent(wave[i]) {
+				denied = cmp.Or(denied, err)
+			} else {
+				failed = cmp.Or(failed, err)
+			}
+		}
 		a.disownWritten(WithReason(ctx, effect.DisownFields{}.Why()), rel.Namespace)
 		switch {
-		case IsDenied(err) && isIndependent(action):
-			denied = cmp.Or(denied, err)
-		case apierrors.IsConflict(err) || IsOutdated(err):
-			return err
-		case err != nil:
-			a.doRemainingPodWrites(ctx, rel, actions[i+1:])
-			return err
+		case apierrors.IsConflict(failed) || IsOutdated(failed):
+			return failed
+		case failed != nil:
+			a.doRemainingPodWrites(ctx, rel, actions)
+			return failed
 		}
 	}
 	return denied

@@ -16,6 +16,7 @@ import (
 	"github.com/countersign/countersign/controllers/release/caches"
 	"github.com/countersign/countersign/internal/revision/configcopy"
 	"github.com/countersign/countersign/internal/rollout/effect"
+	"github.com/countersign/countersign/internal/server/parallel"
 )
 
 // ErrConfigChanged means that the data of a ConfigMap or Secret has changed since the decision.
@@ -111,25 +112,27 @@ func (a *Actor) readConfig(ctx context.Context, namespace string, ref v1alpha2.C
 // verifyConfig returns ErrConfigChanged if the data of an original or of its copy has changed
 // since the approval.
 func (a *Actor) verifyConfig(ctx context.Context, namespace string, config []v1alpha2.ConfigSnapshot) error {
-	for _, c := range config {
-		if c.Rotates { // its original may rotate at any time
-			if _, _, err := a.rotatingCopy(ctx, namespace, c); err != nil {
-				return err
-			}
-			continue
+	return parallel.Each(min(a.Concurrency, caches.MaxReads), config, func(c v1alpha2.ConfigSnapshot) error {
+		return a.verifySnapshot(ctx, namespace, c)
+	})
+}
+
+func (a *Actor) verifySnapshot(ctx context.Context, namespace string, c v1alpha2.ConfigSnapshot) error {
+	if c.Rotates { // its original may rotate at any time
+		_, _, err := a.rotatingCopy(ctx, namespace, c)
+		return err
+	}
+	names := []string{c.Copy, c.Name}
+	if _, isHook := a.HookConfig[c.Original()]; isHook {
+		names = []string{c.Copy} // the original can belong to an apply that has not arrived yet
+	}
+	for _, name := range names {
+		_, hash, err := a.readConfig(ctx, namespace, v1alpha2.ConfigRef{Kind: c.Kind, Name: name})
+		if err != nil {
+			return err
 		}
-		names := []string{c.Copy, c.Name}
-		if _, isHook := a.HookConfig[c.Original()]; isHook {
-			names = []string{c.Copy} // the original can belong to an apply that has not arrived yet
-		}
-		for _, name := range names {
-			_, hash, err := a.readConfig(ctx, namespace, v1alpha2.ConfigRef{Kind: c.Kind, Name: name})
-			if err != nil {
-				return err
-			}
-			if !a.Hasher.Matches(c.Original(), c.Hash, hash) {
-				return fmt.Errorf("%s %s/%s: %w", c.Kind, namespace, name, ErrConfigChanged)
-			}
+		if !a.Hasher.Matches(c.Original(), c.Hash, hash) {
+			return fmt.Errorf("%s %s/%s: %w", c.Kind, namespace, name, ErrConfigChanged)
 		}
 	}
 	return nil

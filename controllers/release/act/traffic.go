@@ -4,6 +4,7 @@
 package act
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -22,6 +23,7 @@ import (
 	"github.com/countersign/countersign/internal/revision/digest"
 	"github.com/countersign/countersign/internal/rollout/effect"
 	"github.com/countersign/countersign/internal/rollout/world"
+	"github.com/countersign/countersign/internal/server/parallel"
 	"github.com/countersign/countersign/internal/workload/servicespec"
 )
 
@@ -96,11 +98,12 @@ func (a *Actor) writeService(ctx context.Context, svc *corev1.Service, p client.
 // disownWritten ends each action, so all Services of a switch move first. A failure stops nothing: the next decision
 // sees the entry, as it does after a crash.
 func (a *Actor) disownWritten(ctx context.Context, namespace string) {
-	for _, d := range a.owned {
+	_ = parallel.Each(a.Concurrency, a.owned, func(d effect.DisownFields) error {
 		if err := a.disownFields(ctx, namespace, d); err != nil {
 			log.FromContext(ctx).V(1).Info("Cannot give up the fields of a Service", "error", err)
 		}
-	}
+		return nil
+	})
 	a.owned = nil
 }
 
@@ -285,32 +288,35 @@ func (a *Actor) shiftTraffic(ctx context.Context, rel *v1alpha2.Release, s effec
 		}
 	}
 	var failed []error
-	for _, svc := range s.Services {
-		to := ownershipChange(rel.Name, s.Epoch, svc)
-		to.ports = s.Ports[svc.Service]
-		to.urgent = s.Urgent
-		to.selector = selectorOfSlot(rel.Name, s.Slots[svc.Service], s.Revision)
-		if s.Overlap && svc.Selector[v1alpha2.ColorLabel] == string(s.To.Other()) {
-			to.selector = world.SelectorOfBoth(rel.Name, s.Slots[svc.Service].Workload)
+	for _, group := range s.Groups() {
+		failed = append(failed, forEach(a, group, func(own *Actor, svc world.Seen) error {
+			return own.patchService(ctx, rel.Namespace, svc, changeOfSwitch(rel.Name, s, svc))
+		})...)
+		// A promotion may be canceled. But one Service, which people can keep changing, does not stop a rollback of the others.
+		if err := cmp.Or(failed...); err != nil && s.Policies != nil {
+			return err
 		}
-		to.selector = servicespec.Join(s.Keys[svc.Service], to.selector)
-		err := a.patchService(ctx, rel.Namespace, svc, to)
-		if err != nil && s.Policies != nil {
-			return err // the promotion may be canceled
-		}
-		failed = append(failed, err) // one Service, which people can keep changing, does not stop a rollback of the others
 	}
 	return errors.Join(failed...)
 }
 
+func changeOfSwitch(release string, s effect.ShiftTraffic, svc world.Seen) serviceChange {
+	to := ownershipChange(release, s.Epoch, svc)
+	to.ports = s.Ports[svc.Service]
+	to.urgent = s.Urgent
+	to.selector = selectorOfSlot(release, s.Slots[svc.Service], s.Revision)
+	if s.Overlap && svc.Selector[v1alpha2.ColorLabel] == string(s.To.Other()) {
+		to.selector = world.SelectorOfBoth(release, s.Slots[svc.Service].Workload)
+	}
+	to.selector = servicespec.Join(s.Keys[svc.Service], to.selector)
+	return to
+}
+
 // fenceServices skips the webhook, because a rollback may follow it.
 func (a *Actor) fenceServices(ctx context.Context, rel *v1alpha2.Release, f effect.Fence) error {
-	for _, svc := range f.Services {
-		if err := a.patchService(ctx, rel.Namespace, svc, serviceChange{annotations: epochAnnotation(f.Epoch), urgent: true}); err != nil {
-			return err
-		}
-	}
-	return nil
+	return cmp.Or(forEach(a, f.Services, func(own *Actor, svc world.Seen) error {
+		return own.patchService(ctx, rel.Namespace, svc, serviceChange{annotations: epochAnnotation(f.Epoch), urgent: true})
+	})...)
 }
 
 func (a *Actor) routePreview(ctx context.Context, rel *v1alpha2.Release, pv effect.RoutePreview) error {

@@ -4,8 +4,10 @@
 package act_test
 
 import (
+	"errors"
 	"maps"
 	"reflect"
+	"slices"
 	"testing"
 
 	corev1 "k8s.io/api/core/v1"
@@ -13,6 +15,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/countersign/countersign/api/v1alpha2"
+	"github.com/countersign/countersign/internal/approval"
 	"github.com/countersign/countersign/internal/rollout/effect"
 )
 
@@ -56,5 +59,34 @@ func TestTakeBackServiceConfirmsWithALiveRead(t *testing.T) {
 		if err := c.carry(release(), takeBack()); !apierrors.IsConflict(err) || len(c.writes) > 0 {
 			t.Errorf("%s: it wrote %v, and returned %v", name, c.writes, err)
 		}
+	}
+}
+
+func TestADeniedServiceStopsOnlyAPromotionThatHasNotMoved(t *testing.T) {
+	for name, tc := range map[string]struct {
+		policies []approval.Policy
+		want     []string
+	}{
+		"a promotion": {[]approval.Policy{}, []string{"patch a"}},
+		"a rollback":  {nil, []string{"patch a", "patch b", "patch c"}},
+	} {
+		c := newCluster(t, service("a"), service("b"), service("c"))
+		c.refuse = errors.New("no answer")
+		shift := effect.ShiftTraffic{Epoch: 1, Policies: tc.policies, Services: writes("a", "b", "c"), Barriers: []int{2}}
+		if err := c.carry(release(), shift); err == nil || !slices.Equal(c.writes, tc.want) {
+			t.Errorf("%s wrote %v, and returned %v", name, c.writes, err)
+		}
+	}
+}
+
+func TestARollbackOvertakesTheWritesThatCanWait(t *testing.T) {
+	c := newCluster(t, service("a"), service("b"))
+	c.actor.IsOvertaken = func() bool { return true }
+	cleanUp := func(name string) effect.Action {
+		return effect.Delete{Kind: effect.Service, Name: name, UID: string(service(name).UID), IsCleanup: true}
+	}
+	err := c.carry(release(), cleanUp("old"), effect.ApplyDeployment{Slot: greenSlot}, cleanUp("older"))
+	if want := []string{"delete old", "create shop-green"}; !apierrors.IsConflict(err) || !slices.Equal(c.writes, want) {
+		t.Errorf("it wrote %v, and returned %v; want %v and a conflict", c.writes, err, want)
 	}
 }

@@ -26,14 +26,14 @@ import (
 // more than that. But with 200,000 empty values, it would take 10 times as much.
 const maxObjectBytes = 4 << 20
 
-// maxReads is the maximum number of reads at the same time.
-const maxReads = 4
+// MaxReads is the maximum number of reads at the same time.
+const MaxReads = 4
 
 // requestTimeout ends a request that gets no response at all, because others wait for it. Callers need no deadline of their own.
 const requestTimeout = 30 * time.Second
 
 // runningReads has an entry for each running read.
-var runningReads = make(chan struct{}, maxReads)
+var runningReads = make(chan struct{}, MaxReads)
 
 // Live reads objects from the API server that people can write. It limits the memory that they take:
 // only a few are decoded at the same time, and very large ones are not kept.
@@ -92,7 +92,7 @@ func (l Live) List(ctx context.Context, list client.ObjectList, options ...clien
 	return l.Reader.List(ctx, list, options...)
 }
 
-// beginRead waits until fewer than maxReads reads run. Only then does the requestTimeout begin. The caller calls end after its read.
+// beginRead waits until fewer than MaxReads reads run. Only then does the requestTimeout begin. The caller calls end after its read.
 func beginRead(ctx context.Context) (_ context.Context, end func(), _ error) {
 	select {
 	case runningReads <- struct{}{}:

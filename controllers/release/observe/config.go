@@ -128,6 +128,7 @@ func isPermanentError(err error) bool {
 func (o *Observer) readCopies(ctx context.Context, w *world.World) error {
 	rel := &w.Release
 	needed := w.NeededCopies(&rel.Status)
+	snapshots := snapshotsOf(w)
 	for _, kind := range []v1alpha2.ConfigKind{v1alpha2.ConfigMap, v1alpha2.Secret} {
 		list := &metav1.PartialObjectMetadataList{}
 		list.SetGroupVersionKind(corev1.SchemeGroupVersion.WithKind(string(kind) + "List"))
@@ -140,13 +141,18 @@ func (o *Observer) readCopies(ctx context.Context, w *world.World) error {
 			if !configcopy.IsCopyName(rel.Name, ref.Name) {
 				continue // another object with the Release's label
 			}
-			if err := o.addCopy(ctx, w, &list.Items[i], ref, needed.Has(ref)); err != nil {
+			if err := o.addCopy(ctx, w, &list.Items[i], ref, needed.Has(ref), snapshots); err != nil {
 				return err
 			}
 			delete(needed, ref)
 		}
 	}
 
+	if awaitsRestOfApply(w) {
+		withoutCandidate := rel.Status
+		withoutCandidate.Candidate = nil
+		needed = needed.Intersection(w.CopiesOfRevisions(&withoutCandidate))
+	}
 	// The lists lack a copy if the cache is late, or if a foreign object has its name.
 	for _, ref := range slices.SortedFunc(maps.Keys(needed), v1alpha2.ConfigRef.Compare) {
 		metadata, err := o.getMetadata(ctx, rel.Namespace, ref)
@@ -156,7 +162,7 @@ func (o *Observer) readCopies(ctx context.Context, w *world.World) error {
 		if metadata == nil {
 			continue
 		}
-		if err := o.addCopy(ctx, w, metadata, ref, true); err != nil {
+		if err := o.addCopy(ctx, w, metadata, ref, true, snapshots); err != nil {
 			return err
 		}
 	}
@@ -166,6 +172,7 @@ func (o *Observer) readCopies(ctx context.Context, w *world.World) error {
 // addCopy adds a copy to the World. It reads the data only if the copy belongs to the Release, and a revision needs it.
 func (o *Observer) addCopy(
 	ctx context.Context, w *world.World, metadata *metav1.PartialObjectMetadata, ref v1alpha2.ConfigRef, isNeeded bool,
+	snapshots []v1alpha2.ConfigSnapshot,
 ) error {
 	found := world.Copy{
 		ConfigRef:       ref,
@@ -184,7 +191,7 @@ func (o *Observer) addCopy(
 		case err != nil:
 			return err
 		}
-		contents.hash = o.hashOfCopy(w, ref, contents.hash)
+		contents.hash = o.hashOfCopy(snapshots, ref, contents.hash)
 		contents.secret.Hash = contents.hash
 		found.Hash = cmp.Or(contents.secret.Seal.Approved, contents.hash)
 		w.Settings[contents.hash] = contents.settings
@@ -197,9 +204,13 @@ func (o *Observer) addCopy(
 	return nil
 }
 
+func snapshotsOf(w *world.World) []v1alpha2.ConfigSnapshot {
+	return slices.Concat(w.KnownSnapshots(), w.NewConfig())
+}
+
 // hashOfCopy returns the hash that the revisions have for a copy, if it still has their data.
-func (o *Observer) hashOfCopy(w *world.World, ref v1alpha2.ConfigRef, dataHash string) string {
-	for _, c := range slices.Concat(w.KnownSnapshots(), w.NewConfig()) {
+func (o *Observer) hashOfCopy(snapshots []v1alpha2.ConfigSnapshot, ref v1alpha2.ConfigRef, dataHash string) string {
+	for _, c := range snapshots {
 		if c.Kind == ref.Kind && c.Copy == ref.Name && o.Hasher.Matches(c.Original(), c.Hash, dataHash) {
 			return c.Hash
 		}

@@ -22,6 +22,7 @@ import (
 	"github.com/countersign/countersign/api/v1alpha2"
 	"github.com/countersign/countersign/controllers/release/caches"
 	"github.com/countersign/countersign/internal/revision/resolved"
+	"github.com/countersign/countersign/internal/rollout/apply"
 	"github.com/countersign/countersign/internal/rollout/world"
 	"github.com/countersign/countersign/internal/server/memsize"
 	"github.com/countersign/countersign/internal/workload/propagation"
@@ -124,7 +125,8 @@ func (o *Observer) getInstance(ctx context.Context, w *world.World, instance *wo
 
 	// The cache has only objects with the Release's label, but another object can have this name.
 	isInUse := slot.IsInPlace() || runsActive || runsCandidate
-	mayLackLabel := apierrors.IsNotFound(err) && (isInUse || len(instance.Pods) > 0)
+	isNeededLater := runsCandidate && !runsActive && awaitsRestOfApply(w)
+	mayLackLabel := apierrors.IsNotFound(err) && ((isInUse && !isNeededLater) || len(instance.Pods) > 0)
 
 	// The cached Deployment can be from an earlier Release with this name, which has left it to serve traffic. Only its current
 	// labels show whether this Release may replace it.
@@ -142,6 +144,14 @@ func (o *Observer) getInstance(ctx context.Context, w *world.World, instance *wo
 		return nil, fmt.Errorf("get %s %s: %w", slot.Kind, key, err)
 	}
 	return object, nil
+}
+
+// awaitsRestOfApply reports whether the candidate gets no objects yet. Each write of an apply causes a reconcile, which then does not
+// have to ask the API server for each missing one.
+func awaitsRestOfApply(w *world.World) bool {
+	status := &w.Release.Status
+	isNew := status.Candidate != nil && status.Candidate.Digest == "" && status.Candidate.Halted == nil
+	return isNew && !w.HasPassed(apply.CandidateSettlesAt(status.Candidate, status.Active, status.Previous))
 }
 
 // isForeign reports whether an object has the name of a slot, but the Release cannot use it.

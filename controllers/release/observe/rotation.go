@@ -29,7 +29,9 @@ func (o *Observer) readRotatingCopies(ctx context.Context, w *world.World) error
 		ref := v1alpha2.ConfigRef{Kind: c.Kind, Name: c.Copy}
 		metadata, err := o.getMetadata(ctx, w.Release.Namespace, ref)
 		if metadata != nil {
-			err = o.addSecret(ctx, w.Secrets.Copies, metadata, func(hash string) string { return o.hashOfCopy(w, ref, hash) })
+			err = o.addSecret(ctx, w.Secrets.Copies, metadata, func(hash string) string {
+				return o.hashOfCopy(snapshotsOf(w), ref, hash)
+			})
 		}
 		if err != nil && !isPermanentError(err) {
 			return err

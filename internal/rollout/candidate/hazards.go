@@ -78,8 +78,9 @@ func (c *Candidate) findStartHazard() string {
 
 // findUnsafeDefault returns the first workload that needs an explicit strategy, or nil. why completes the word "It".
 func (c *Candidate) findUnsafeDefault() (_ *resolved.Workload, why string) {
+	listed := c.in.SpecServices()
 	for _, workload := range c.in.DefaultBlueGreen() {
-		if why := c.in.BlueGreenHazard(&workload); why != "" {
+		if why := c.in.BlueGreenHazard(&workload, listed); why != "" {
 			return &workload, why
 		}
 	}

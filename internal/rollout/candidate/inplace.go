@@ -234,8 +234,9 @@ func (c *Candidate) adviceOnChangedNeighbors(caller string) string {
 	held := c.newInPlace()
 	var changed []string
 	canBeAliased := false
+	listed := c.in.SpecServices()
 	for _, source := range c.in.Sources {
-		isNeighbor := source.Workload != caller && v1alpha2.ServesTraffic(c.in.SpecServices(), source.Workload)
+		isNeighbor := source.Workload != caller && v1alpha2.ServesTraffic(listed, source.Workload)
 		hasChanged := !slices.Contains(c.promoted.Active.Sources, source.Ref())
 		isBlueGreen := c.environment().Any(func(d *world.Instance) bool { return d.Slot.Workload == source.Workload })
 		isAliased := isBlueGreen && c.in.Spec.Written.RevisionServices

@@ -17,10 +17,11 @@ import (
 // routePreviews makes the preview Services select a color. Call it only when all Pods of the
 // color are available, so that a preview has endpoints.
 func (c *Candidate) routePreviews(color v1alpha2.Color) {
+	listed := c.in.SpecServices()
 	for i := range c.in.Services {
 		svc := &c.in.Services[i]
 		if c.in.MayWriteSelector(svc) && c.in.NamesService(c.promoted.Active, svc.Name) && c.in.HasPreview(svc) {
-			c.routePreview(svc, c.in.NewestBackendOf(svc).Slot(color), world.PortsWith(c.in.SpecServices(), svc))
+			c.routePreview(svc, c.in.NewestBackendOf(svc).Slot(color), world.PortsWith(listed, svc))
 		}
 	}
 }

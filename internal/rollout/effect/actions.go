@@ -4,6 +4,7 @@
 package effect
 
 import (
+	"slices"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -167,12 +168,28 @@ type ShiftTraffic struct {
 	// snapshots again as well.
 	Config   []v1alpha2.ConfigSnapshot
 	Services []world.Seen
+	// Barriers are the indexes of the Services that have to wait for all earlier ones, in ascending order.
+	Barriers []int
 	// Ports are the new ports of those Services whose ports change, by their names.
 	Ports map[string][]corev1.ServicePort
 	// Keys are the keys of their manifests that the selectors keep, by the names of the Services.
 	Keys map[string]map[string]string
 	// Slots has the slot that each Service selects afterward. The zero value selects no Pods.
 	Slots map[string]v1alpha2.Slot
+}
+
+// Groups splits the Services into those that can switch at the same time. The first Service of a promotion switches alone, because a
+// new leader may have canceled that promotion, and its fence then denies the write.
+func (s ShiftTraffic) Groups() (groups [][]world.Seen) {
+	start := 0
+	for end := 1; end <= len(s.Services); end++ {
+		beginsPromotion := end == 1 && s.Policies != nil
+		if beginsPromotion || end == len(s.Services) || slices.Contains(s.Barriers, end) {
+			groups = append(groups, s.Services[start:end])
+			start = end
+		}
+	}
+	return groups
 }
 
 // Fence raises the epoch of Services but keeps their selectors. So a slow process cannot carry out a

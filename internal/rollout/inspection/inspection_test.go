@@ -12,7 +12,7 @@ import (
 )
 
 func TestFaultsOfAService(t *testing.T) {
-	step := func(p *Case, s *stage) { findServiceFaults(p.World, &s.out, &p.Services[0]) }
+	step := func(p *Case, s *stage) { findServiceFaults(p.World, &s.out, p.SpecServices(), &p.Services[0]) }
 	tables.Step(t, WithAdminService, step, []Row{
 		{"none", AsIs, NoEffect},
 		{"no owner yet", NoOwner, NoEffect},

@@ -18,25 +18,26 @@ import (
 )
 
 func inspectServices(in *world.World, out *effect.Output) {
-	for _, ref := range in.SpecServices() {
+	listed := in.SpecServices()
+	for _, ref := range listed {
 		if svc := in.Service(ref.Name); svc != nil {
-			findServiceFaults(in, out, svc)
+			findServiceFaults(in, out, listed, svc)
 			findPortFaults(out, ref, svc)
 		}
 	}
 	findServicesThatLeadElsewhere(in, out)
-	findRouteFaults(in, out)
+	findRouteFaults(in, out, listed)
 	warnOfLostServices(in, out)
 	if len(in.OtherServices) > 0 {
 		out.WakeBy(in.Now.Add(world.PollInterval)) // no watch reports their changes
 	}
-	if n := len(in.ServicesWithActive(in.Release.Status.Active, in.SpecServices())); n > world.ServiceLimit {
+	if n := len(in.ServicesWithActive(in.Release.Status.Active, listed)); n > world.ServiceLimit {
 		out.Block(v1alpha2.ReasonInvalidSpec, "The Release switches %d Services, but %d are allowed", n, world.ServiceLimit).
 			Advise("This includes Services that were removed from spec.services. Delete those that you no longer need")
 	}
 }
 
-func findServiceFaults(in *world.World, out *effect.Output, svc *world.Service) {
+func findServiceFaults(in *world.World, out *effect.Output, listed []v1alpha2.RoutedService, svc *world.Service) {
 	const (
 		unusablePreview = "Service %s cannot be the preview of Service %s, because %s"
 		otherPreview    = "Set services[].previewName to another name"
@@ -66,7 +67,7 @@ func findServiceFaults(in *world.World, out *effect.Output, svc *world.Service) 
 			Advise("Create the Release in another namespace")
 	case svc.Unsupported != "":
 		out.Block(v1alpha2.ReasonServiceUnsupported, "Service %s in spec.services %s", name, svc.Unsupported)
-	case world.PortsDiffer(in.SpecServices(), svc) && len(svc.Ports) > v1alpha2.MaxServicePorts:
+	case world.PortsDiffer(listed, svc) && len(svc.Ports) > v1alpha2.MaxServicePorts:
 		out.Block(v1alpha2.ReasonServiceUnsupported,
 			"Service %s has more than %d ports, so a rollback could not restore them after a change", name, v1alpha2.MaxServicePorts).
 			Advise("Apply its earlier manifest again. To change the ports, use a new Service")
@@ -79,9 +80,10 @@ func findServiceFaults(in *world.World, out *effect.Output, svc *world.Service) 
 // previewTaken reports whether a preview Service has another use. The spec alone cannot show this,
 // because the active revision can have other Services.
 func previewTaken(services []world.Service, svc *world.Service) bool {
-	return slices.ContainsFunc(services, func(other world.Service) bool {
+	user := world.Find(services, func(other *world.Service) bool {
 		return other.Name != svc.Name && (other.Name == svc.Preview.Name || other.Preview.Name == svc.Preview.Name)
 	})
+	return user != nil
 }
 
 // findPortFaults reports a number in services[].ports that the manifest of the Service lacks. Otherwise, a
@@ -113,9 +115,10 @@ func findServicesThatLeadElsewhere(in *world.World, out *effect.Output) {
 }
 
 // findRouteFaults reports a listed Service without a workload, and a blue/green workload without a Service.
-func findRouteFaults(in *world.World, out *effect.Output) {
-	for _, ref := range in.SpecServices() {
-		if in.ServicesExist() && world.DeploymentNamed(ref.Workload, in.Spec.Contents()) == nil {
+func findRouteFaults(in *world.World, out *effect.Output, listed []v1alpha2.RoutedService) {
+	workloads := in.Spec.Contents()
+	for _, ref := range listed {
+		if world.DeploymentNamed(ref.Workload, workloads) == nil && in.ServicesExist() {
 			out.Block(v1alpha2.ReasonInvalidSpec, "Service %s in spec.services selects no Deployment of the Release", ref.Name).
 				Advise("Apply it with a selector for a listed Deployment, list its Deployment, or remove it from spec.services")
 		}
@@ -125,7 +128,7 @@ func findRouteFaults(in *world.World, out *effect.Output) {
 		return // That fault comes first, and hides which workload a Service selects.
 	}
 	for _, workload := range in.Spec.BlueGreen() {
-		if !v1alpha2.ServesTraffic(in.SpecServices(), workload.Name) {
+		if !v1alpha2.ServesTraffic(listed, workload.Name) {
 			out.Block(v1alpha2.ReasonInvalidSpec, "No Service in spec.services selects the blue/green workload %s", workload.Name).
 				Advise("Add its Service. If it has none, set strategy: InPlace in %s", workload.Declared.Field)
 		}

@@ -126,6 +126,11 @@ func (t *Services) shiftTraffic(sw *v1alpha2.SwitchStatus, validUntil time.Time)
 	slices.SortStableFunc(shift.Services, func(a, b world.Seen) int {
 		return cmp.Compare(t.patchOrder(sw, a.Service), t.patchOrder(sw, b.Service))
 	})
+	for i := 1; i < len(shift.Services); i++ {
+		if t.patchOrder(sw, shift.Services[i].Service) > t.patchOrder(sw, shift.Services[i-1].Service) {
+			shift.Barriers = append(shift.Barriers, i)
+		}
+	}
 	// A Release without Services has nothing to patch, but this action makes the operator confirm its promotion.
 	promotesWithoutServices := hasNoServices && sw.Reason.Promotes()
 	if len(shift.Services) > 0 || promotesWithoutServices {

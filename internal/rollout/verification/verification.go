@@ -98,9 +98,10 @@ func Verify(in *world.World, services traffic.Services, next v1alpha2.ReleaseSta
 	if slices.ContainsFunc(v.ownServices(), func(svc *world.Service) bool { return svc.Epoch > in.Release.Status.Epoch }) {
 		return v // The status is missing or outdated, for example in the middle of a restore.
 	}
+	isReached := map[v1alpha2.Color]bool{v1alpha2.Blue: services.CanReach(v1alpha2.Blue), v1alpha2.Green: services.CanReach(v1alpha2.Green)}
 	for i := range in.Instances {
 		instance := &in.Instances[i]
-		trafficIsLeaving := instance.Slot.Color != "" && services.CanReach(instance.Slot.Color)
+		trafficIsLeaving := isReached[instance.Slot.Color]
 		if !trafficIsLeaving && services.PatchingSwitch() == nil {
 			v.terminateSurvivors(instance)
 		}

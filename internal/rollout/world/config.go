@@ -166,8 +166,17 @@ func (w *World) KnownSnapshots() (snapshots []v1alpha2.ConfigSnapshot) {
 
 // NeededCopies returns the snapshots that the next approval covers, and those of the revisions in a status.
 func (w *World) NeededCopies(st *v1alpha2.ReleaseStatus) sets.Set[v1alpha2.ConfigRef] {
+	return copiesOf(append(w.KnownRevisions(st), KnownRevision{Config: w.NewConfig()}))
+}
+
+// CopiesOfRevisions is NeededCopies without those that only the spec needs.
+func (w *World) CopiesOfRevisions(st *v1alpha2.ReleaseStatus) sets.Set[v1alpha2.ConfigRef] {
+	return copiesOf(w.KnownRevisions(st))
+}
+
+func copiesOf(revisions []KnownRevision) sets.Set[v1alpha2.ConfigRef] {
 	needed := sets.New[v1alpha2.ConfigRef]()
-	for _, known := range append(w.KnownRevisions(st), KnownRevision{Config: w.NewConfig()}) {
+	for _, known := range revisions {
 		for _, c := range known.Config {
 			needed.Insert(v1alpha2.ConfigRef{Kind: c.Kind, Name: c.Copy})
 		}

@@ -32,11 +32,11 @@ func (w *World) DefaultBlueGreen() []resolved.Workload {
 	return slices.DeleteFunc(w.Spec.BlueGreen(), func(workload resolved.Workload) bool { return !workload.Declared.HasDefaultStrategy })
 }
 
-// BlueGreenHazard is hazard.OfBlueGreen for a workload of the spec.
-func (w *World) BlueGreenHazard(workload *resolved.Workload) string {
+// BlueGreenHazard is hazard.OfBlueGreen for a workload of the spec. listed is SpecServices.
+func (w *World) BlueGreenHazard(workload *resolved.Workload, listed []v1alpha2.RoutedService) string {
 	subject := hazard.Workload{Name: workload.Name, Template: &workload.Template, AccessModes: w.AccessModes}
-	for _, ref := range w.Spec.Written.Services {
-		if svc := w.Service(ref.Name); svc != nil && w.NewestBackendOf(svc).Workload == workload.Name {
+	for _, ref := range listed {
+		if svc := w.Service(ref.Name); svc != nil && ref.Workload == workload.Name {
 			subject.Services = append(subject.Services,
 				hazard.Service{Name: svc.Name, Ports: svc.ManifestPorts(), PublishNotReadyAddresses: svc.Settings.PublishNotReadyAddresses})
 		}

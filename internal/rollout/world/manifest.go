@@ -33,11 +33,12 @@ type Manifest struct {
 // SpecServices are the Services of the spec, each with its backend, and with the ports that its manifest waits for.
 func (w *World) SpecServices() []v1alpha2.RoutedService {
 	services := v1alpha2.Routed(w.Spec.Written.Services)
+	workloads := w.Spec.Contents()
 	for i, ref := range services {
 		if svc := w.Service(ref.Name); svc != nil {
 			services[i].SwitchedPorts = svc.Manifest.Ports
 		}
-		services[i].Backend = w.NewestBackendOf(cmp.Or(w.Service(ref.Name), &Service{Name: ref.Name}))
+		services[i].Backend = w.backendIn(workloads, cmp.Or(w.Service(ref.Name), &Service{Name: ref.Name}))
 	}
 	return services
 }

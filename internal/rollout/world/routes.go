@@ -89,8 +89,8 @@ func imageNameOf(workload *v1alpha2.Workload) string {
 
 // HasSlot reports whether a promoted revision has a workload in a slot. A Service can keep selecting the slot of a removed workload.
 func (w *World) HasSlot(promoted *v1alpha2.RevisionStatus, slot v1alpha2.Slot) bool {
-	isInSlot := func(workload v1alpha2.Workload) bool { return workload.Slot(promoted.Color) == slot }
-	return slices.ContainsFunc(w.WorkloadsOf(promoted), isInSlot)
+	isInSlot := func(workload *v1alpha2.Workload) bool { return workload.Slot(promoted.Color) == slot }
+	return Find(w.WorkloadsOf(promoted), isInSlot) != nil
 }
 
 // HasPresentWorkload reports whether a listed Service belongs to a workload that is not absent. Its selector can match nothing for a
@@ -125,7 +125,11 @@ func (s *Service) backendAmong(workloads []v1alpha2.Workload) v1alpha2.Backend {
 // the operator, or while an apply changes the labels. The Service then keeps its backend, and a new one gets the first Deployment. The
 // selector of an unlisted Service chooses nothing, because no approval covers it.
 func (w *World) NewestBackendOf(svc *Service) v1alpha2.Backend {
-	workloads := w.Spec.Contents()
+	return w.backendIn(w.Spec.Contents(), svc)
+}
+
+// backendIn is NewestBackendOf for a loop, which copies the workloads of the spec only once.
+func (w *World) backendIn(workloads []v1alpha2.Workload, svc *Service) v1alpha2.Backend {
 	active := w.Release.Status.Active
 	isUnlisted := active.Routes(svc.Name) && !v1alpha2.HasService(w.Spec.Written.Services, svc.Name)
 	if selected := svc.backendAmong(workloads); selected.Workload != "" && !isUnlisted {
@@ -157,12 +161,13 @@ func (w *World) WorkloadToJoin(active *v1alpha2.ActiveStatus, svc *Service) *v1a
 
 // NewestRoutes compares each existing Service of the spec with the active revision, which can be nil.
 func (w *World) NewestRoutes(active *v1alpha2.ActiveStatus) (routes []authors.Route) {
+	workloads := w.Spec.Contents()
 	for _, listed := range w.Spec.Written.Services {
 		svc := w.Service(listed.Name)
 		if svc == nil || !svc.Exists {
 			continue
 		}
-		newest := w.NewestBackendOf(svc)
+		newest := w.backendIn(workloads, svc)
 		route := authors.Route{Selectors: svc.Manifest.SelectorHistory, IsAdded: !w.hasApprovedPorts(active, svc)}
 		route.CandidateRoute = v1alpha2.CandidateRoute{
 			Service:      svc.Name,
@@ -177,7 +182,7 @@ func (w *World) NewestRoutes(active *v1alpha2.ActiveStatus) (routes []authors.Ro
 				approved = v1alpha2.BackendOf(stored.Routes(), svc.Name)
 			}
 			route.PromotedSelector = active.SelectorHashes[svc.Name]
-			route.IsRetargeted = newest != CounterpartOf(approved, running, w.Spec.Contents())
+			route.IsRetargeted = newest != CounterpartOf(approved, running, workloads)
 			route.SelectsActiveWorkload = svc.backendAmong(running) == approved
 		}
 		routes = append(routes, route)

@@ -214,7 +214,7 @@ func (w *World) Service(name string) *Service {
 // ColorIsInUse reports whether a Service selects the color by any labels, or still has endpoints in it.
 // Preview Services do not count, because they have no live traffic.
 func (w *World) ColorIsInUse(c v1alpha2.Color) bool {
-	return slices.ContainsFunc(w.Services, func(svc Service) bool { return w.ServiceReaches(&svc, c) })
+	return Find(w.Services, func(svc *Service) bool { return w.ServiceReaches(svc, c) }) != nil
 }
 
 func (w *World) ServiceReaches(svc *Service, c v1alpha2.Color) bool {
@@ -346,12 +346,13 @@ func (w *World) ServicesExist() bool {
 // as the active Services will. So their endpoints show that the endpoint
 // controller knows these Pods.
 func (w *World) PreviewsComplete(services []v1alpha2.ServiceRef, c v1alpha2.Color, size Size) bool {
+	workloads := w.Spec.Contents()
 	for _, ref := range services {
 		svc := w.Service(ref.Name)
 		if svc == nil || svc.Preview.Foreign || svc.Preview.Color != c {
 			return false
 		}
-		if !svc.Preview.Endpoints.AllBelongTo(c, int(size(w.NewestBackendOf(svc).Workload))) {
+		if !svc.Preview.Endpoints.AllBelongTo(c, int(size(w.backendIn(workloads, svc).Workload))) {
 			return false
 		}
 	}
@@ -385,7 +386,7 @@ func (w *World) MatchesCandidate(selector, by map[string]string) bool {
 
 // SelectorMatches reports whether the selector of a Service matches these labels. An empty selector matches nothing.
 func SelectorMatches(selector, of map[string]string) bool {
-	return len(selector) > 0 && labels.SelectorFromValidatedSet(selector).Matches(labels.Set(of))
+	return len(selector) > 0 && labels.ValidatedSetSelector(selector).Matches(labels.Set(of))
 }
 
 // WasPromoted reports whether a Service belongs to the active revision, or to the revision that a deleted Release has left.
