@@ -74,10 +74,11 @@ sim: ## Run the simulation with SEEDS seeds (default 2000).
 
 bench.client = hack/run benchmarks client $(FLAGS)
 bench.speed  = hack/run benchmarks speed --n $(N) --namespaces $(NAMESPACES) $(FLAGS)
+bench.interfaces = hack/run benchmarks interfaces $(FLAGS)
 bench.flood  = hack/run benchmarks flood $(FLAGS)
-bench.       = $(if $(FLAGS),$(error FLAGS needs ONLY=client, speed or flood),$(bench.client) && $(bench.speed) && $(bench.speed) --equal-work)
+bench.       = $(if $(FLAGS),$(error FLAGS needs ONLY=client, interfaces, speed or flood),$(bench.client) && $(bench.speed) && $(bench.speed) --equal-work)
 
-bench: ## Compare with Argo Rollouts. ONLY=client, speed or flood runs one benchmark, which takes FLAGS=--help.
+bench: ## Compare with Argo Rollouts. ONLY=client, interfaces, speed or flood runs one benchmark, which takes FLAGS=--help.
 	$(or $(bench.$(ONLY)),$(error there is no benchmark $(ONLY); see: make help))
 
 ##@ Build

@@ -2,8 +2,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // Command benchmarks measures Countersign. Its subcommand client measures one application on a real cluster,
-// as its users feel it. The other two use simulated nodes: speed measures many Releases at once, and
-// flood measures whether one tenant can delay the rollback of another.
+// as its users feel it. The others use simulated nodes: interfaces times each command and page, speed measures many Releases at once,
+// and flood measures whether one tenant can delay the rollback of another.
 package main
 
 import (
@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/countersign/countersign/test/benchmarks/flood"
+	"github.com/countersign/countersign/test/benchmarks/interfaces"
 	"github.com/countersign/countersign/test/benchmarks/speed"
 	"github.com/countersign/countersign/test/benchmarks/users"
 	"github.com/countersign/countersign/test/framework"
@@ -25,7 +26,7 @@ func main() {
 		root := &cobra.Command{
 			Use: "benchmarks", Short: "Measure the speed of Countersign, also during attacks", SilenceUsage: true, SilenceErrors: true,
 		}
-		root.AddCommand(users.Command(t), speed.Command(t), flood.Command(t))
+		root.AddCommand(users.Command(t), interfaces.Command(t), speed.Command(t), flood.Command(t))
 		framework.Must(t, root.Execute())
 	})
 }

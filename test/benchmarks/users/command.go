@@ -50,7 +50,7 @@ func Command(t framework.T) *cobra.Command {
 		},
 	}
 	cmd.Flags().IntVar(&rounds, "rounds", 7, "number of rounds; the slow scenarios play in every third one")
-	cmd.Flags().StringSliceVar(&only, "only", nil, "scenarios to play: digest, tag, crash or failover; all by default")
+	cmd.Flags().StringSliceVar(&only, "only", nil, "scenarios to play: digest, tag, crash, failover or application; all by default")
 	cmd.Flags().StringVar(&name, "name", "bench", "name of the cluster; an existing cluster of this name is deleted first")
 	return cmd
 }
@@ -64,6 +64,7 @@ func run(t framework.T, name string, rounds int, only []string, out io.Writer) {
 	deployArgo(t, cluster, argo)
 	// Countersign needs extra time to resolve a tag, so the table has both ways to name an image.
 	pinned := cluster.PinnedDemoImage(t, "v2")
+	pinnedFirst := cluster.PinnedDemoImage(t, "v1")
 	scenarios := []scenario{
 		{id: "digest", image: pinned, fault: "/sick", gate: gateByDigest, recovery: afterErrors, lost: lostInErrors},
 		{id: "tag", image: local.DemoImage("v2"), fault: "/sick", gate: gateByTag, recovery: afterErrors, lost: lostInErrors},
@@ -91,6 +92,17 @@ func run(t framework.T, name string, rounds int, only []string, out io.Writer) {
 				namespace := fmt.Sprintf("%s-%d-%d", strings.ToLower(with.kind), round+1, i+1)
 				framework.RunNested(t, namespace, func(t framework.T) { tr.measure(t, cluster, namespace, all) })
 			}
+		}
+		for _, with := range order {
+			if len(only) > 0 && !slices.Contains(only, "application") {
+				break
+			}
+			t.Logf("round %d of %d: %s, application", round+1, rounds, with.name)
+			namespace := fmt.Sprintf("%s-%d-application", strings.ToLower(with.kind), round+1)
+			framework.RunNested(t, namespace, func(t framework.T) {
+				all.add(with.name, afterRollback, measureApplication(t, with, with.newApp(t, cluster, namespace), [2]string{pinnedFirst, pinned}))
+				cluster.Kubectl(t, framework.Admin, "delete", "namespace", namespace, "--timeout=120s")
+			})
 		}
 		slices.Reverse(order)
 	}

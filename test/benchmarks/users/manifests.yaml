@@ -73,3 +73,29 @@ spec:
         args: [{name: address, value: "{{.Address "shop"}}"}, {name: count, value: "120"}]
   {{if .IsChart}}workloadRef: {apiVersion: apps/v1, kind: Deployment, name: shop}{{else}}template: {{.PodTemplate}}{{end}}
 {{end}}
+
+{{define "Deployment of a part"}}
+apiVersion: apps/v1
+kind: Deployment
+metadata: {namespace: {{.Namespace}}, name: {{.Name}}}
+spec:
+  selector: {matchLabels: {app: {{.Name}}}}
+  template: {{.PodTemplate}}
+{{end}}
+
+{{define "Rollout of a part"}}
+apiVersion: argoproj.io/v1alpha1
+kind: Rollout
+metadata: {namespace: {{.Namespace}}, name: {{.Name}}}
+spec:
+  replicas: 1
+  selector: {matchLabels: {app: {{.Name}}}}
+  strategy:
+    blueGreen:
+      activeService: {{.Name}}
+      # An abort returns the traffic only while this analysis runs.
+      postPromotionAnalysis:
+        templates: [{templateName: healthz}]
+        args: [{name: address, value: "{{.Address .Name}}"}, {name: count, value: "120"}]
+  template: {{.PodTemplate}}
+{{end}}

@@ -29,10 +29,11 @@ var (
 	gateAfterRetry    = row{"from the apply to the gate, if a request was faster than kube-proxy, s", "%.1f"}
 	afterErrorsOnOpen = row{"from errors to recovery on open connections, s", "%.1f"}
 	afterFailover     = row{"from errors to recovery while the leader fails over, s", "%.1f"}
+	afterRollback     = row{"from the request to the rollback of ten Deployments, s", "%.2f"}
 
 	rows = []row{
 		gateByDigest, gateByTag, gateOfChart, gateAfterRetry, lostUntilVote, afterVote, lostInSwitch,
-		afterCrash, lostInCrash, afterErrors, lostInErrors, afterErrorsOnOpen, afterFailover,
+		afterCrash, lostInCrash, afterErrors, lostInErrors, afterErrorsOnOpen, afterFailover, afterRollback,
 	}
 )
 
