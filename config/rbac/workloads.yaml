@@ -122,10 +122,10 @@ rules:
 - apiGroups: [""]
   resources: [serviceaccounts]
   verbs: [get]
-# It warns of a Service that selects the Pods of a Release, but is not listed.
+# It warns of a Service that selects the Pods of a Release, but is not listed, and denies a listed one that is too large.
 - apiGroups: [""]
   resources: [services]
-  verbs: [list]
+  verbs: [get, list]
 # It makes Helm 4 wait with a condition of a Service. The policy no-internal-addresses denies it each other change.
 - apiGroups: [""]
   resources: [services/status]
