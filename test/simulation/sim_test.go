@@ -35,6 +35,7 @@ var regressionSeeds = []uint64{
 	78,  // The Service of an absent workload matches a leftover Deployment, and a cleanup is denied (I13).
 	135, // A hook returns after a rollback to the adopted revision (I6).
 	147, // After a rollback without endpoints, the failed Pods hold the database (I11).
+	162, // A deletion gives an in-place Service its selector back while a blue/green candidate runs (I2).
 	210, // A Service gets other ports while the Pods of a rolled-back candidate still run (I21).
 	246, // A failed revision is no rollback target, and its callers still run (I26).
 	247, // A new Release lists a CronJob that an earlier one has left suspended (I19).

@@ -15,16 +15,14 @@ import (
 // podsEndWithin is how long a deletion waits for Pods. Afterwards their Services keep the operator's selector.
 const podsEndWithin = 5 * time.Minute
 
-// orphanServiceIfSafe gives a Service back, and reports whether it does. If the Service was never routed to a color, it gets its own
+// orphanServiceIfSafe gives a Service back, and reports whether it does. Unless the Service is routed to a color, it gets its own
 // selector again. That has to wait until no unapproved Pod with the same labels runs.
 func (u *Planner) orphanServiceIfSafe(svc *world.Service) bool {
 	orphan := effect.OrphanService{Seen: svc.Seen(), Annotations: svc.Marks.Removal()}
 	deadline := u.in.Release.DeletionTimestamp.Add(podsEndWithin)
 	switch {
-	case svc.Slot().IsInPlace(): // Its own selector also matches these Pods.
-		orphan.Restore = svc.Manifest.Selector
-	case !svc.SelectorIsWithheld():
-	case !u.mayRunUnapprovedPods(v1alpha2.Blue) && !u.mayRunUnapprovedPods(v1alpha2.Green):
+	case !svc.Slot().IsInPlace() && !svc.SelectorIsWithheld():
+	case !u.mayReachUnapprovedPods(svc):
 		orphan.Restore = svc.Manifest.Selector
 	case !u.out.IsDue(deadline):
 		return false
@@ -33,12 +31,15 @@ func (u *Planner) orphanServiceIfSafe(svc *world.Service) bool {
 	return true
 }
 
-// mayRunUnapprovedPods reports whether a color other than the active one has a Pod that can get traffic, or can start one.
-func (u *Planner) mayRunUnapprovedPods(color v1alpha2.Color) bool {
-	isActiveColor := u.promoted.Active != nil && u.promoted.Active.Color == color
+// mayReachUnapprovedPods reports whether a color other than the active one has a Pod that could get the traffic of a Service, or can
+// start one. An in-place workload has such Pods if the candidate makes it blue/green.
+func (u *Planner) mayReachUnapprovedPods(svc *world.Service) bool {
+	routed := svc.Slot()
 	canGetTraffic := func(pod world.Pod) bool { return !pod.Ended && (pod.Ready || !pod.Terminating) }
-	return !isActiveColor && u.in.InColors(color).Any(func(d *world.Instance) bool {
-		return !d.Foreign && (d.Exists || slices.ContainsFunc(d.Pods, canGetTraffic))
+	return u.in.InColors(v1alpha2.Blue, v1alpha2.Green).Any(func(d *world.Instance) bool {
+		isActive := u.promoted.Active != nil && u.promoted.Active.Color == d.Slot.Color
+		mayBeSelected := !routed.IsInPlace() || routed.Workload == d.Slot.Workload
+		return !isActive && mayBeSelected && !d.Foreign && (d.Exists || slices.ContainsFunc(d.Pods, canGetTraffic))
 	})
 }
 
