@@ -6,8 +6,8 @@
 // writes nothing itself, so tests and the simulation need no cluster.
 //
 // Decide calls the stages, each of which is a package. Each field of the status belongs to one stage, which sets it in its method
-// FillStatus. Two packages answer the most common questions: colors says what runs in blue and in green, and rollback says when the
-// traffic returns to the previous revision.
+// FillStatus. The exception is status.active, which several stages compute. Two packages answer the most common questions: colors says
+// what runs in blue and in green, and rollback says when the traffic returns to the previous revision.
 //
 // In all stages, in is the World and out collects the effects. So a reader can tell what a line does:
 //

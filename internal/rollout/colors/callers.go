@@ -37,7 +37,7 @@ func CalledBackends(in *world.World, color v1alpha2.Color, isUrgent bool) (calle
 		active := in.Release.Status.Active
 		endOfSwitch := active.StartTime.Add(world.Seconds(max(active.OverlapSeconds, ending.overlapSeconds)))
 		hasCallers := false
-		for _, deployment := range in.EnvironmentFor(ending.workloads, color) {
+		for _, deployment := range ending.deployments {
 			if hasCallers && deployment.RevisionHash == ending.label && deployment.Replicas > 0 {
 				called = append(called, deployment)
 			}
@@ -57,12 +57,13 @@ func CalledBackends(in *world.World, color v1alpha2.Color, isUrgent bool) (calle
 
 // An endingRevision has served before the active one, and calls its own backends.
 type endingRevision struct {
-	label          string
-	workloads      []v1alpha2.Workload
+	label string
+	// deployments are in the order in which they end.
+	deployments    world.Environment
 	overlapSeconds int32
 }
 
-// endingRevisions includes a failed revision that the status no longer has. Its workloads end in the order of the active revision.
+// endingRevisions includes a revision that is no longer stored, because no rollback can return to it.
 func endingRevisions(in *world.World, color v1alpha2.Color) (all []endingRevision) {
 	status := &in.Release.Status
 	if status.Active == nil {
@@ -70,21 +71,33 @@ func endingRevisions(in *world.World, color v1alpha2.Color) (all []endingRevisio
 	}
 	known := []string{status.Active.Label()}
 	for _, revision := range []*v1alpha2.RevisionStatus{status.RollbackRevision(), rolledBack(status)} {
-		if revision == nil {
+		if revision == nil || in.StoredRevision(revision.Digest) == nil {
 			continue
 		}
 		known = append(known, revision.Label())
 		if len(in.RevisionServicesOf(revision)) > 0 {
-			all = append(all, endingRevision{revision.Label(), in.WorkloadsOf(revision), revision.OverlapSeconds})
+			all = append(all, endingRevision{revision.Label(), in.EnvironmentFor(in.WorkloadsOf(revision), color), revision.OverlapSeconds})
 		}
 	}
 	forgotten := in.InColors(color).Find(func(d *world.Instance) bool {
 		return !slices.Contains(known, d.RevisionHash) && len(hostaliases.Added(d.Template)) > 0
 	})
 	if forgotten != nil {
-		all = append(all, endingRevision{label: forgotten.RevisionHash, workloads: in.WorkloadsOf(&status.Active.RevisionStatus)})
+		all = append(all, endingRevision{label: forgotten.RevisionHash, deployments: inOrderOfActive(in, color)})
 	}
 	return all
+}
+
+// inOrderOfActive sorts the Deployments of a color like the workloads of the active revision. Those that it has removed come last.
+func inOrderOfActive(in *world.World, color v1alpha2.Color) world.Environment {
+	workloads := in.WorkloadsOf(&in.Release.Status.Active.RevisionStatus)
+	position := func(d *world.Instance) int {
+		if i := slices.IndexFunc(workloads, func(w v1alpha2.Workload) bool { return w.Name == d.Slot.Workload }); i >= 0 {
+			return i
+		}
+		return len(workloads)
+	}
+	return slices.SortedStableFunc(slices.Values(in.InColors(color)), func(a, b *world.Instance) int { return position(a) - position(b) })
 }
 
 func rolledBack(status *v1alpha2.ReleaseStatus) *v1alpha2.RevisionStatus {
