@@ -76,3 +76,21 @@ func TestDoctorListsTheWorstFirst(t *testing.T) {
 		t.Errorf("the order is %v", got)
 	}
 }
+
+func TestDoctorTriesAPolicyFile(t *testing.T) {
+	const policy = `{apiVersion: countersign.dev/v1alpha2, kind: ApprovalPolicy, metadata: {name: stricter}, spec: {
+  namespaces: [shop], requirements: {start: AfterApproval}, rules: [{name: qa, requiredApprovals: 1, groups: [qa]}]}}`
+	s := sit(t, scene(t, "waiting"))
+	for _, tc := range []struct {
+		from, to string
+		succeeds bool
+		want     string
+	}{
+		{"", "", true, "ApprovalPolicy stricter sets requirements.start: AfterApproval"},
+		{"[shop]", "[bank]", false, "has namespace shop in spec.namespaces"},
+		{"requirements", "requirement", false, `unknown field "requirement"`},
+	} {
+		file := "---\n" + strings.Replace(policy, tc.from, tc.to, 1)
+		s.wants(t, strings.NewReader(file), "doctor --policy -", tc.succeeds, tc.want)
+	}
+}

@@ -147,7 +147,8 @@ func (s *terminal) runTo(ctx context.Context, out io.Writer, input io.Reader, ar
 	root := command.New(streams, command.Terminal{Interactive: s.asks}, func(string) (*session.Session, error) {
 		return &session.Session{
 			Client: s.client, Namespace: "shop", Now: func() time.Time { return s.now },
-			WhoAmI: func(context.Context) (*view.Person, error) { return &s.person, nil },
+			WhoAmI:   func(context.Context) (*view.Person, error) { return &s.person, nil },
+			Discover: func(context.Context) (view.Server, error) { return view.Server{HasCountersign: true}, nil },
 		}, nil
 	})
 	root.SetArgs(args)

@@ -22,6 +22,7 @@ import (
 	"github.com/countersign/countersign/internal/approval"
 	"github.com/countersign/countersign/internal/approval/record"
 	"github.com/countersign/countersign/internal/client/session"
+	"github.com/countersign/countersign/internal/client/userfiles"
 	"github.com/countersign/countersign/internal/client/view"
 	"github.com/countersign/countersign/internal/server/paging"
 	"github.com/countersign/countersign/internal/server/parallel"
@@ -43,9 +44,27 @@ func (p *plugin) connectAndCheckOperator(ctx context.Context) (*session.Session,
 	return s, nil
 }
 
+type doctorOptions struct {
+	operatorNamespace string
+	strict            bool
+	// policies are those of --policy.
+	policies []v1alpha2.ApprovalPolicy
+}
+
+func (o doctorOptions) newInstallation(s *session.Session) *view.Installation {
+	return &view.Installation{Namespace: s.Namespace, OperatorNamespace: o.operatorNamespace, Now: s.Now(), Unread: map[string]string{}}
+}
+
+// widenList names all workloads for a user who tries a policy.
+func (o doctorOptions) widenList(others *view.Others) {
+	if others != nil {
+		others.ListsAll = len(o.policies) > 0
+	}
+}
+
 func (p *plugin) doctorCommand() *cobra.Command {
-	var system string
-	var strict bool
+	var o doctorOptions
+	var policyFiles userfiles.Manifests
 	cmd := &cobra.Command{
 		Use:               "doctor [RELEASE]",
 		Short:             "Check the approval gate, and list who could bypass approval",
@@ -56,44 +75,49 @@ func (p *plugin) doctorCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			installation, err := readInstallation(cmd.Context(), s, system, args)
-			if err != nil {
+			if o.policies, err = p.readPolicyFiles(s, policyFiles); err != nil {
 				return err
 			}
-			checkup := view.CheckupOf(installation)
-			if err := p.printReport(checkup); err != nil {
-				return err
-			}
-			switch {
-			case checkup.Count(view.StateFail) > 0:
-				return ErrBroken
-			case strict && checkup.Count(view.StateWarn) > 0:
-				return errors.New("--strict allows no warnings: fix the checks that are marked warn")
-			}
-			return nil
+			return p.doctor(cmd.Context(), s, o, args)
 		},
 	}
-	cmd.Flags().StringVar(&system, "system-namespace", systemNamespace, "Namespace of the operator")
-	cmd.Flags().BoolVar(&strict, "strict", false, "Exit with 1 on a warning, and not only on a failure")
+	cmd.Flags().StringVar(&o.operatorNamespace, "system-namespace", systemNamespace, "Namespace of the operator")
+	cmd.Flags().BoolVar(&o.strict, "strict", false, "Exit with 1 on a warning, and not only on a failure")
+	cmd.Flags().StringSliceVar(&policyFiles.Filenames, "policy", nil, "File with ApprovalPolicies that the report takes as applied")
 	return cmd
 }
 
+func (p *plugin) doctor(ctx context.Context, s *session.Session, o doctorOptions, args []string) error {
+	installation, err := readInstallation(ctx, s, o, args)
+	if err != nil {
+		if server, unknown := s.Discover(ctx); unknown == nil && !server.HasCountersign {
+			return p.preflight(ctx, s, server, o)
+		}
+		return err
+	}
+	o.widenList(installation.Others)
+	checkup := view.CheckupOf(installation)
+	if err := p.printReport(checkup); err != nil {
+		return err
+	}
+	switch {
+	case checkup.Count(view.StateFail) > 0:
+		return ErrBroken
+	case o.strict && checkup.Count(view.StateWarn) > 0:
+		return errors.New("--strict allows no warnings: fix the checks that are marked warn")
+	}
+	return nil
+}
+
 // readInstallation reads the parts of the approval gate that the user is allowed to read.
-func readInstallation(ctx context.Context, s *session.Session, operatorNamespace string, args []string) (*view.Installation, error) {
-	installed := &view.Installation{Namespace: s.Namespace, OperatorNamespace: operatorNamespace, Now: s.Now(), Unread: map[string]string{}}
+func readInstallation(ctx context.Context, s *session.Session, o doctorOptions, args []string) (*view.Installation, error) {
+	installed := o.newInstallation(s)
 	// Each read sets its own fields.
 	return installed, parallel.Do(
 		func() error { return readReleasesAndEndpoints(ctx, s, args, installed) },
-		func() error { return readRestrictedParts(ctx, s, operatorNamespace, installed) },
-		func() error { return readPoliciesAndOthers(ctx, s, installed) },
-		func() (err error) {
-			installed.RBAC, installed.HiddenRBAC, err = s.RBAC(ctx, s.Namespace, operatorNamespace, metav1.NamespaceSystem)
-			return err
-		},
-		func() (err error) {
-			installed.Routes, installed.HiddenRoutes, err = s.Routes(ctx)
-			return err
-		},
+		func() error { return readRestrictedParts(ctx, s, installed) },
+		func() error { return readPoliciesAndOthers(ctx, s, o.policies, installed) },
+		func() error { return readSurroundings(ctx, s, installed) },
 		func() (err error) {
 			installed.Manifests, err = s.Manifests(ctx)
 			return err
@@ -102,8 +126,25 @@ func readInstallation(ctx context.Context, s *session.Session, operatorNamespace
 			installed.Records, err = readRecordStore(ctx, s)
 			return err
 		},
-		func() (err error) {
+		func() error {
 			installed.Logins, installed.People = s.Voters(ctx)
+			return nil
+		},
+	)
+}
+
+// readSurroundings reads what a cluster also has without Countersign.
+func readSurroundings(ctx context.Context, s *session.Session, installed *view.Installation) error {
+	return parallel.Do(
+		func() (err error) {
+			installed.RBAC, installed.HiddenRBAC, err = s.RBAC(ctx, s.Namespace, installed.OperatorNamespace, metav1.NamespaceSystem)
+			return err
+		},
+		func() (err error) {
+			installed.Routes, installed.HiddenRoutes, err = s.Routes(ctx)
+			return err
+		},
+		func() (err error) {
 			installed.Person, err = s.WhoAmI(ctx)
 			return err
 		},
@@ -124,11 +165,12 @@ func readReleasesAndEndpoints(ctx context.Context, s *session.Session, args []st
 	return err
 }
 
-func readPoliciesAndOthers(ctx context.Context, s *session.Session, installed *view.Installation) (err error) {
+func readPoliciesAndOthers(ctx context.Context, s *session.Session, tried []v1alpha2.ApprovalPolicy, installed *view.Installation) (err error) {
 	w := &view.World{}
 	if err := s.ReadPolicies(ctx, w); err != nil {
 		return err
 	}
+	w.Policies = asIfApplied(w.Policies, tried)
 	installed.Policies = approval.Applicable(w.Policies, s.Namespace)
 	installed.PoliciesHidden = w.PoliciesHidden
 	installed.Others, err = s.Others(ctx, w)
@@ -136,7 +178,8 @@ func readPoliciesAndOthers(ctx context.Context, s *session.Session, installed *v
 }
 
 // readRestrictedParts adds the objects that many users may not read. If a read is forbidden, g.Unread says so.
-func readRestrictedParts(ctx context.Context, s *session.Session, operatorNamespace string, installed *view.Installation) error {
+func readRestrictedParts(ctx context.Context, s *session.Session, installed *view.Installation) error {
+	operatorNamespace := installed.OperatorNamespace
 	index := &v1alpha2.ReleaseIndex{}
 	indexErr := s.Client.Get(ctx, client.ObjectKey{Namespace: v1alpha2.ProbeNamespace, Name: v1alpha2.IndexName}, index)
 	deployments := &appsv1.DeploymentList{}

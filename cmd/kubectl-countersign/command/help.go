@@ -28,6 +28,7 @@ var examples = []example{
 	{"See who must approve in namespace prod", "policies -n prod"},
 	{"Check the gate, and whether you can approve Release shop", "doctor shop"},
 	{"In a pipeline, fail on any warning about namespace prod", "doctor -n prod --strict"},
+	{"Before an installation, check the cluster and what a policy would deny", "doctor -n prod --policy policy.yaml"},
 	{"Test CheckTemplate change-ticket against Release shop, before a policy requires it", "try shop --template change-ticket -n prod"},
 	{"In a pipeline, wait until the new version only needs its approvals", "wait shop --for tested --timeout 10m"},
 	{"Wait until all Releases of an application are promoted", "wait -l app.kubernetes.io/part-of=shop"},

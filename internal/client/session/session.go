@@ -60,7 +60,9 @@ type Session struct {
 	SawOperator func(version string)
 	// WhoAmI returns the user that the API server authenticated.
 	WhoAmI func(context.Context) (*view.Person, error)
-	Now    func() time.Time
+	// Discover asks the API server about itself.
+	Discover func(context.Context) (view.Server, error)
+	Now      func() time.Time
 
 	// answers is nil unless the session shares them.
 	answers *Answers
@@ -178,6 +180,7 @@ func New(config *rest.Config, namespace string) (*Session, error) {
 	}
 	s := &Session{Client: c, Server: config.Host, Namespace: namespace, Now: time.Now}
 	s.WhoAmI = s.identifyUser
+	s.Discover = func(ctx context.Context) (view.Server, error) { return discover(ctx, config) }
 	return s, nil
 }
 

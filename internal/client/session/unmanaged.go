@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/countersign/countersign/api/v1alpha2"
 	"github.com/countersign/countersign/internal/client/view"
 	"github.com/countersign/countersign/internal/server/paging"
 	"github.com/countersign/countersign/internal/workload/unmanaged"
@@ -25,6 +26,15 @@ const (
 // Others lists the other workloads of the namespace. w needs only its policies. The result is nil if
 // none of them covers the namespace.
 func (s *Session) Others(ctx context.Context, w *view.World) (*view.Others, error) {
+	return s.others(ctx, w, s.Names)
+}
+
+// OthersWithoutReleases is Others for a cluster without Countersign.
+func (s *Session) OthersWithoutReleases(ctx context.Context, policies []v1alpha2.ApprovalPolicy) (*view.Others, error) {
+	return s.others(ctx, &view.World{Policies: policies}, func(context.Context) ([]string, error) { return nil, nil })
+}
+
+func (s *Session) others(ctx context.Context, w *view.World, listReleases func(context.Context) ([]string, error)) (*view.Others, error) {
 	o := &view.Others{Namespace: s.Namespace, Workloads: map[string]unmanaged.Proposal{}}
 	notAllowedToList := func(resource string) (*view.Others, error) {
 		o.Unread = fmt.Sprintf("You are not allowed to list %s, so the other workloads of namespace %s are unknown. "+
@@ -45,7 +55,7 @@ func (s *Session) Others(ctx context.Context, w *view.World) (*view.Others, erro
 		return notAllowedToList("Pods")
 	}
 
-	releases, err := s.Names(ctx)
+	releases, err := listReleases(ctx)
 	if err != nil {
 		return nil, err
 	}

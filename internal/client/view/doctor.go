@@ -103,6 +103,8 @@ const OperatorName = "countersign-operator"
 // Checkup is the report of kubectl countersign doctor.
 type Checkup struct {
 	Namespace string `json:"namespace"`
+	// IsPreflight is true if Countersign is not installed.
+	IsPreflight bool `json:"preflight,omitempty"`
 	// Findings has the results of the checks, worst first.
 	Findings []Finding `json:"findings"`
 	// WorkloadExceptions would allow the first workloads that belong to no Release.
@@ -157,11 +159,16 @@ func CheckupOf(installed *Installation) Checkup {
 	c.checkRecordStore(installed.Records, installed.Releases...)
 	c.checkLogin(installed)
 	c.checkGroups(installed)
+	c.finishWithWays(installed)
+	return c
+}
+
+// finishWithWays adds who could bypass the gate, and sorts all findings.
+func (c *Checkup) finishWithWays(installed *Installation) {
 	c.Findings = append(c.Findings, examineWays(installed)...)
 	slices.SortStableFunc(c.Findings, func(a, b Finding) int {
 		return slices.Index(worstFirst, a.State) - slices.Index(worstFirst, b.State)
 	})
-	return c
 }
 
 func (c *Checkup) addFinding(name, state, format string, args ...any) {

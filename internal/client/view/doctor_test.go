@@ -4,6 +4,7 @@
 package view
 
 import (
+	"os"
 	"strings"
 	"testing"
 	"unicode/utf8"
@@ -85,5 +86,17 @@ func TestDoctorWarnsIfItCannotListRoutes(t *testing.T) {
 	visible := CheckupOf(&Installation{}).Count(StateWarn)
 	if hidden := CheckupOf(&Installation{HiddenRoutes: []string{"ingresses"}}).Count(StateWarn); hidden != visible+1 {
 		t.Errorf("doctor has %d warnings, and %d if it can list routes", hidden, visible)
+	}
+}
+
+func TestPreflightSupportsTheVersionsOfTheChart(t *testing.T) {
+	chart, err := os.ReadFile("../../../charts/countersign/Chart.yaml")
+	if err != nil || !strings.Contains(string(chart), `kubeVersion: ">=`+OldestKubernetes+`.0-0"`) {
+		t.Errorf("the chart does not require Kubernetes %s (%v)", OldestKubernetes, err)
+	}
+	for version, failures := range map[string]int{"v1.31.9": 1, "v1.32.0-eks-1": 0, "v1.34.1+k3s1": 0, "v1.32.0-gke.1": 0, "": 1} {
+		if got := PreflightOf(Server{Version: version}, Installation{Person: &Person{}}).Count(StateFail); got != failures {
+			t.Errorf("%q has %d failures, want %d", version, got, failures)
+		}
 	}
 }

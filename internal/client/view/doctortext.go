@@ -40,6 +40,8 @@ func (c Checkup) headline() cell {
 	counts := fmt.Sprintf("Approval checks for namespace %s: %d failed, %s, %d passed.",
 		c.Namespace, failed, wording.Plural(warnings, "warning"), c.Count(StatePass))
 	switch {
+	case c.IsPreflight:
+		return cell{counts + " Countersign is not installed, so this report says what would apply after its installation.", doubtful}
 	case c.operatorIsStopped:
 		return cell{counts + " " + Stopped, bad}
 	case failed > 0:

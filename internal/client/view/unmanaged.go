@@ -29,6 +29,8 @@ type Others struct {
 	DeniedBy string
 	// Unread says why the list may be incomplete, or is empty.
 	Unread string
+	// ListsAll is true if the report names each workload, and not only the first ones.
+	ListsAll bool
 }
 
 // checkUnmanagedWorkloads never fails, because other workloads stop no promotion.
@@ -37,12 +39,16 @@ func (c *Checkup) checkUnmanagedWorkloads(o *Others) {
 	case o == nil:
 	case len(o.Workloads) > 0:
 		names := slices.Sorted(maps.Keys(o.Workloads))
-		for _, name := range names[:min(len(names), othersShown)] {
+		shown := len(names)
+		if !o.ListsAll {
+			shown = min(shown, othersShown)
+		}
+		for _, name := range names[:shown] {
 			c.WorkloadExceptions = append(c.WorkloadExceptions, o.Workloads[name])
 		}
 		denied := formatUnlessEmpty(o.DeniedBy, "They keep running, but ApprovalPolicy %s denies their replacements")
 		c.addFinding(GuardOthers, StateWarn, "Namespace %s has Pods that no Release runs: %s. %s",
-			o.Namespace, wording.Few(names, othersShown),
+			o.Namespace, wording.Few(names, shown),
 			cmp.Or(o.Unread, denied, "They can change without approval"))
 		c.advise("add them to a Release, or to unmanagedWorkloads.except of an ApprovalPolicy; see docs/user-guide/workloads.md", "")
 	case o.Unread != "":
