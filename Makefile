@@ -96,16 +96,17 @@ docker-build: ## Build the image IMG with Docker, or with CONTAINER_TOOL.
 dist.chart    = go -C hack/gen/chart run . -package "$(CURDIR)/dist"
 dist.image    = hack/run release/image --ref $(IMG)
 dist.archives = hack/run release/krew -version "$(VERSION)" -address "$(ADDRESS)"
-dist.         = $(dist.image) && $(dist.chart)
+dist.install  = go -C hack/gen/chart run . -manifests "$(CURDIR)/dist" -image $(IMG)
+dist.         = $(dist.image) && $(dist.chart) && $(dist.install)
 
-dist: ## Build the image and the chart into dist/, without Docker. ONLY=image, chart or archives (VERSION, ADDRESS).
+dist: ## Build the image IMG, the chart and install.yaml into dist/. ONLY=image, chart, install or archives (VERSION, ADDRESS).
 	$(or $(dist.$(ONLY)),$(error cannot build $(ONLY); see: make help))
 
 site: ## Build the docs into dist/site with MkDocs Material, and fail if a link is broken.
 	@hack/run cluster install mkdocs
 	PATH="$$PATH:$(CURDIR)/bin/mkdocs/bin" PYTHONDONTWRITEBYTECODE=1 NO_MKDOCS_2_WARNING=1 mkdocs build --config-file hack/gen/site/mkdocs.yml
 
-publish: ## Publish image, chart, plugin and signatures: VERSION=v0.5.0 REGISTRY=… ADDRESS=… COSIGN_KEY=…
+publish: ## Publish image, chart, install.yaml, plugin and signatures: VERSION=v0.5.0 REGISTRY=… ADDRESS=… COSIGN_KEY=…
 	@hack/release/publish.sh
 
 ##@ Deployment (to the current kubectl context)

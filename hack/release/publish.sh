@@ -2,13 +2,13 @@
 # Copyright The Countersign Authors.
 # SPDX-License-Identifier: Apache-2.0
 
-# Publishes a version to a registry: the image for all architectures, the chart, and the plugin for all
-# platforms. Each gets a signature, and the image its bill of materials.
+# Publishes a version to a registry: the image for all architectures, the chart, install.yaml, and the plugin
+# for all platforms. Each gets a signature, and the image its bill of materials.
 #
 #   REGISTRY=registry.example.com/countersign VERSION=v0.1.0 COSIGN_KEY=cosign.key \
 #     ADDRESS=https://example.com/countersign/v0.1.0 hack/release/publish.sh
 #
-# krew downloads the plugin from ADDRESS. Upload the files in dist/VERSION/plugin there.
+# krew downloads the plugin from ADDRESS. Upload the files in dist/VERSION/plugin and dist/VERSION/manifests there.
 # Log in before with "crane auth login". COSIGN_KEY can be a file or the URL of a key management system, and
 # COSIGN_PASSWORD is its password.
 #
@@ -49,7 +49,12 @@ go -C hack/gen/chart run . -package "$dist" -version "${VERSION#v}" -image "$ima
 go -C hack/gen/chart run helm.sh/helm/v4/cmd/helm push "${plain[@]}" "$dist/countersign-${VERSION#v}.tgz" "oci://$REGISTRY/charts"
 sign "$REGISTRY/charts/countersign@$(tool crane digest "${insecure[@]}" "$REGISTRY/charts/countersign:${VERSION#v}")"
 
+go -C hack/gen/chart run . -manifests "$dist/manifests" -image "$image"
 hack/run release/krew -dir "$dist/plugin" -version "$VERSION" -address "$ADDRESS"
-(cd "$dist/plugin" && go tool -modfile="$root/hack/tools/publish/go.mod" oras push "${plain[@]}" "$REGISTRY/kubectl-countersign:$VERSION" ./*)
-sign "$REGISTRY/kubectl-countersign@$(tool crane digest "${insecure[@]}" "$REGISTRY/kubectl-countersign:$VERSION")"
+push_files() { # DIRECTORY NAME
+  (cd "$1" && go tool -modfile="$root/hack/tools/publish/go.mod" oras push "${plain[@]}" "$REGISTRY/$2:$VERSION" ./*)
+  sign "$REGISTRY/$2@$(tool crane digest "${insecure[@]}" "$REGISTRY/$2:$VERSION")"
+}
+push_files "$dist/manifests" manifests
+push_files "$dist/plugin" kubectl-countersign
 echo "Published $VERSION to $REGISTRY"

@@ -1,12 +1,13 @@
 // Copyright The Countersign Authors.
 // SPDX-License-Identifier: Apache-2.0
 
-// Command chart generates the Helm chart from config/, and packages it. It is a separate module,
-// because only this command needs Helm.
+// Command chart generates the Helm chart from config/, and packages it together with the manifests for kubectl.
+// It is a separate module, because only this command needs Helm.
 //
 //	go -C hack/gen/chart run .                 # generate the chart
 //	go -C hack/gen/chart run . -package dist   # write countersign-VERSION.tgz
 //	go -C hack/gen/chart run . -package dist -version 1.2.3 -image registry.example.com/operator@sha256:...
+//	go -C hack/gen/chart run . -manifests dist -image registry.example.com/operator:v1.2.3   # write crds.yaml and install.yaml
 package main
 
 import (
@@ -30,14 +31,18 @@ const directory = "charts/countersign"
 
 func main() {
 	dist := flag.String("package", "", "write the chart's package to this directory and generate nothing")
+	manifests := flag.String("manifests", "", "write the manifests for kubectl to this directory and generate nothing")
 	version := flag.String("version", "", "version of the package, without a v; empty means that of Chart.yaml")
-	image := flag.String("image", "", "image that the package installs, with its digest; empty means that of values.yaml")
+	image := flag.String("image", "", "image to install, for a package with its digest; empty means that of config/manager")
 	into := flag.String("into", root, "root directory for the generated files")
 	flag.Parse()
 	var err error
-	if *dist != "" {
+	switch {
+	case *manifests != "":
+		err = writeManifests(*manifests, *image)
+	case *dist != "":
 		err = pack(filepath.Join(root, directory), *dist, *version, *image)
-	} else {
+	default:
 		err = writeAll(*into)
 	}
 	if err != nil {
