@@ -148,9 +148,9 @@ func withRules(page []byte, t table) ([]byte, error) {
 	if !found {
 		return nil, fmt.Errorf("%s needs the lines %q and %q", threatModel, begin, end)
 	}
-	rules := []byte(begin + "\n| Rule | Known attacks |\n|---|---|\n")
+	rules := []byte(begin + "\n")
 	for _, r := range t.Rules {
-		rules = fmt.Appendf(rules, "| %s | %d |\n", r.Rule, len(r.Attacks))
+		rules = fmt.Appendf(rules, "- %s\n", r.Rule)
 	}
 	return slices.Concat(before, rules, []byte("\n"+end), after), nil
 }

@@ -50,7 +50,7 @@ func TestOnlyTheRulesOfThePageChange(t *testing.T) {
 		t.Fatal(err)
 	}
 	got, err := withRules([]byte("before\n"+begin+"old\n"+end+"after\n"), rules)
-	if want := "before\n" + begin + "\n| Rule | Known attacks |\n|---|---|\n| Be good. | 2 |\n\n" + end + "after\n"; err != nil || string(got) != want {
+	if want := "before\n" + begin + "\n- Be good.\n\n" + end + "after\n"; err != nil || string(got) != want {
 		t.Errorf("got %q and %v, want %q", got, err, want)
 	}
 	if _, err := withRules([]byte(begin), rules); err == nil {
