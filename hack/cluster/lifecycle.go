@@ -86,8 +86,12 @@ func printUsage(c *local.Cluster, running bool, took time.Duration, wrapper stri
 	if c.Form() == local.Fake {
 		fmt.Println("Its node is simulated: Pods have status Running, but no containers run.")
 	}
+	selection := ""
+	if c.Name() != local.DefaultName {
+		selection = " " + local.NameVariable + "=" + c.Name()
+	}
 	fmt.Printf(`
-  export PATH=%s:$PATH
+  export PATH=%s:$PATH%s
   kubectl get nodes                                    # as admin
   kubectl --context alice auth whoami                  # also dev, dana, mallory, quinn, bob, carol, erin
   eval "$(hack/run cluster env)"                       # sets KUBECONFIG, for helm and other tools
@@ -95,24 +99,28 @@ func printUsage(c *local.Cluster, running bool, took time.Duration, wrapper stri
   hack/run cluster down                                # deletes the cluster
 
 kubeconfig: %s
-`, filepath.Dir(wrapper), c.Kubeconfig())
+`, filepath.Dir(wrapper), selection, c.Kubeconfig())
 }
 
-// writeWrapper writes a kubectl for this cluster to the repository's bin directory, which git
-// ignores. It works in any directory.
+// writeWrapper writes a kubectl to the repository's bin directory, which git ignores. It works in any directory. The script is the
+// same for all clusters, and chooses one as hack/run cluster does, so starting another cluster never redirects an open terminal.
 func writeWrapper(c *local.Cluster) (string, error) {
 	sources, err := build.Sources()
 	if err != nil {
 		return "", err
 	}
+	stateDir, program := filepath.Split(c.Program())
+	clusters := filepath.Dir(filepath.Clean(stateDir))
 	script := fmt.Sprintf(`#!/bin/sh
-# kubectl for cluster %[1]s, written by hack/cluster.
-if [ ! -x %[2]s ]; then
-  echo 'cluster %[1]s is not running, or belongs to another user; start it with "hack/run cluster --name %[1]s up"' >&2
+# kubectl for the local clusters, written by hack/cluster.
+name=%s
+program=%s/$name/%s
+if [ ! -x "$program" ]; then
+  echo "cluster $name is not running, or belongs to another user; start it with: hack/run cluster --name $name up" >&2
   exit 1
 fi
-%[3]s=%[4]s exec %[2]s --name %[1]s kubectl "$@"
-`, c.Name(), quote(c.Program()), build.SourcesVariable, quote(sources))
+%s=%s exec "$program" --name "$name" kubectl "$@"
+`, local.MeantNameInShell, quote(clusters), program, build.SourcesVariable, quote(sources))
 	return build.WriteBin("kubectl", script, 0o755)
 }
 

@@ -42,6 +42,9 @@ const FormVariable = "COUNTERSIGN_CLUSTER"
 // runs, or that of the environment.
 func MeantName() string { return cmp.Or(Inside(), os.Getenv(NameVariable), DefaultName) }
 
+// MeantNameInShell is MeantName as an expression of sh.
+const MeantNameInShell = "${" + inside + ":-${" + NameVariable + ":-" + DefaultName + "}}"
+
 // state is the recorded state of a cluster. It is written before anything is created, so that Down
 // can clean up after a crash.
 type state struct {
