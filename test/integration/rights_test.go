@@ -34,7 +34,7 @@ var rights = map[string][]string{
 		"cluster: get batch/jobs",
 		"cluster: get /serviceaccounts",
 		"cluster: get,list countersign.dev/releases",
-		"cluster: list /services",
+		"cluster: get,list /services",
 		"cluster: patch /services/status",
 		"cluster: get,list,watch countersign.dev/releaseindexes",
 		"countersign-probe: create apps/deployments",
