@@ -187,13 +187,13 @@ func TestMistakesInPartsAreRefused(t *testing.T) {
 func TestMistakesInSourcesStallTheRelease(t *testing.T) {
 	sharedPool.join(t)
 	s := openChartParts(t)
-	s.Apply(t, "dev", s.worker(t, set("spec.template.metadata.annotations.a", strings.Repeat("x", 70<<10))))
+	s.Apply(t, "dev", s.worker(t, set("spec.template.metadata.annotations.countersign~dev/check", "e2e")))
 	s.Apply(t, "dev", s.cronJob(t, "invoices", set("spec.jobTemplate.metadata.annotations.countersign~dev/check", "e2e")))
 	s.applyApplication(t, "dev", s.manifest(t, "v1", listsInPlace("shop-mail"), listsCronJobs("shop-invoices")))
 	stalls := func(says string) {
 		s.Await(t, says, func(r *v1alpha2.Release) bool { return strings.Contains(fmt.Sprint(r.Status.Conditions), says) })
 	}
-	stalls("Deployment shop-mail: spec has 70 KiB")
+	stalls("Deployment shop-mail: spec.template.metadata.annotations has countersign.dev/check")
 	s.Apply(t, "dev", s.worker(t))
 	stalls("CronJob shop-invoices: spec.jobTemplate.metadata.annotations has countersign.dev/check")
 }
