@@ -63,6 +63,22 @@ func (v *Verifier) recordPromotedContent() {
 	}
 }
 
+// recordInheritedMembers adds the Pods that an earlier Release has left to a StatefulSet which a promotion adopts. They lack
+// v1alpha2.AdoptedContent, but also have to serve until the operator replaces them one at a time.
+func (v *Verifier) recordInheritedMembers(completed *v1alpha2.SwitchStatus) {
+	if completed.Reason != v1alpha2.SwitchPromote && completed.Reason != v1alpha2.SwitchBreakGlass {
+		return
+	}
+	for _, instance := range v.in.InstancesOf(&completed.To) {
+		if instance.StatefulSet == nil || world.HasPromotedStatefulSet(v.in.Release.Status.Active, instance.Name) {
+			continue
+		}
+		for _, pod := range instance.Pods {
+			v.recordIfNew(instance.Slot.Workload, pod.ContentHash, v1alpha2.ContentPromoted)
+		}
+	}
+}
+
 // recordApprovedContent revokes all approvals but those of the Pods that the candidate has been permitted to start.
 func (v *Verifier) recordApprovedContent(gateIsClosed bool) {
 	for i := range v.status.PodContent {

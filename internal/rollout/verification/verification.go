@@ -83,6 +83,7 @@ func Verify(in *world.World, services traffic.Services, next v1alpha2.ReleaseSta
 	if completed := services.CompletedSwitch; completed != nil {
 		v.forgetContentWithoutPods()
 		v.recordRestoredContent(completed)
+		v.recordInheritedMembers(completed)
 	}
 	v.recordPromotedContent()
 	if services.PatchingSwitch() == nil {
