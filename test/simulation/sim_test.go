@@ -37,6 +37,8 @@ var regressionSeeds = []uint64{
 	147, // After a rollback without endpoints, the failed Pods hold the database (I11).
 	162, // A deletion gives an in-place Service its selector back while a blue/green candidate runs (I2).
 	210, // A Service gets other ports while the Pods of a rolled-back candidate still run (I21).
+	217, // A StatefulSet joins a Release with the Pods of an earlier one (I27).
+	225, // The standby has the extra Pods of a stuck rolling update, and the observation waits for them.
 	246, // A failed revision is no rollback target, and its callers still run (I26).
 	247, // A new Release lists a CronJob that an earlier one has left suspended (I19).
 	281, // A deleted Release has left a Deployment that serves from the candidate's slot.

@@ -161,8 +161,9 @@ func replaceNextPod(
 			successors = append(successors, pod)
 		}
 	}
-	isScalingDown := deployment.Replicas == replicas && int32(len(old)+len(successors)) > replicas
-	if len(old) == 0 || replicas == 0 || isScalingDown {
+	// The extra Pods of a scale-down end soon, but those of a stuck rolling update never do.
+	hasExtraPods := deployment.Replicas == replicas && int32(len(old)+len(successors)) > replicas
+	if len(old) == 0 || replicas == 0 || (hasExtraPods && !givesUpOnSuccessors(out, r.Active, false)) {
 		return 0
 	}
 
