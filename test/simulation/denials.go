@@ -5,6 +5,7 @@ package simulation
 
 import (
 	"errors"
+	"maps"
 	"strings"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -18,10 +19,12 @@ type denials struct {
 	armed map[kind]bool
 	// writes are the denied requests, such as "patch Service/shop".
 	writes map[string]bool
+	// lifted are the requests that were denied earlier.
+	lifted map[string]bool
 }
 
 func newDenials(seed uint64) denials {
-	return denials{part: newPart(seed, 0x64656e79, 3), armed: map[kind]bool{}, writes: map[string]bool{}}
+	return denials{part: newPart(seed, 0x64656e79, 3), armed: map[kind]bool{}, writes: map[string]bool{}, lifted: map[string]bool{}}
 }
 
 // armDenial chooses a kind n times in 1000. A choice among the writes would nearly always be the status of the Release.
@@ -63,6 +66,7 @@ func (s *sim) liftDenials() {
 		s.logf("the API server allows all writes again")
 		s.oracle.calmAt = s.clock
 	}
+	maps.Copy(d.lifted, d.writes)
 	clear(d.armed)
 	clear(d.writes)
 }

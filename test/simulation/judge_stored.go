@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	appsv1 "k8s.io/api/apps/v1"
+	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/countersign/countersign/api/v1alpha2"
@@ -122,7 +123,11 @@ func (s *sim) recordsAtRest(rel *v1alpha2.Release) {
 		s.violate("I1", "%s is the rollback target, but is not the previous revision", target)
 	}
 	if c := st.Candidate; c != nil && c.Halted == nil && c.ObservedGeneration == rel.Generation {
-		needed = append(needed, c.Digest)
+		// The operator cannot compute a stalled candidate again, so it stores it only after the fix, and before the promotion.
+		wasDenied := s.parts.denials.lifted["create ControllerRevision/"+storedName(c.Digest)]
+		if !wasDenied || !meta.IsStatusConditionTrue(st.Conditions, v1alpha2.ConditionStalled) {
+			needed = append(needed, c.Digest)
+		}
 	}
 	for _, digest := range needed {
 		if digest != "" {
