@@ -66,7 +66,7 @@ func (v *Verifier) recordPromotedContent() {
 // recordInheritedMembers adds the Pods that an earlier Release has left to a StatefulSet which a promotion adopts. They lack
 // v1alpha2.AdoptedContent, but also have to serve until the operator replaces them one at a time.
 func (v *Verifier) recordInheritedMembers(completed *v1alpha2.SwitchStatus) {
-	if completed.Reason != v1alpha2.SwitchPromote && completed.Reason != v1alpha2.SwitchBreakGlass {
+	if !completed.Reason.Promotes() {
 		return
 	}
 	for _, instance := range v.in.InstancesOf(&completed.To) {
