@@ -59,7 +59,7 @@ func TestTheServiceOfAnAbsentWorkloadIsReserved(t *testing.T) {
 
 	t.Run("sec/1001", func(t *testing.T) {
 		framework.ExpectDenied(t, "an external name", s.tryCreate("mallory", s.externalName("api")), "Release shop lists it")
-		framework.ExpectDenied(t, "a padded Service", s.tryCreate("mallory", padded(s.service(t, "api", "api"))), "larger than 64 KiB")
+		framework.ExpectDenied(t, "a padded Service", s.tryCreate("mallory", padded(s.service(t, "api", "api"))), "only 64 KiB")
 		endpoints := s.object("v1", "Endpoints", "api", fieldsOf{}, fieldsOf{})
 		err := createBy(framework.Context(), s.admin.resource("endpoints", s.Namespace), "create", endpoints)
 		framework.ExpectDenied(t, "manual endpoints", err, "it belongs to Release shop")
