@@ -70,7 +70,7 @@ func (c *ControlPlane) startAPIServer(context.Context) error {
 		"--allow-privileged=true",
 		"--audit-policy-file=" + c.file("audit-policy.json"),
 		"--audit-log-path=" + c.AuditLog(),
-		"--audit-log-maxsize=0", // one file, so that tests can count requests
+		"--audit-log-maxsize=100000", // One file, so that tests can count requests. With 0, Kubernetes 1.34 rotates it at 100 MB.
 		"--profiling=false",
 	}
 	if c.bin.Kubernetes == build.Demo {
