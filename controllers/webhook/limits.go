@@ -37,7 +37,8 @@ func (w *Webhook) checkLimits(ctx context.Context, r *request) error {
 	}
 	for _, name := range r.newServices() {
 		svc := &corev1.Service{}
-		if v1alpha2.HasService(r.new.Spec.Services, name) && w.Live.Get(ctx, client.ObjectKey{Namespace: r.new.Namespace, Name: name}, svc) == nil {
+		key := client.ObjectKey{Namespace: r.new.Namespace, Name: name}
+		if v1alpha2.HasService(r.new.Spec.Services, name) && w.Live.Get(ctx, key, svc) == nil {
 			problems = append(problems, limitsOfService(svc)...)
 		}
 	}

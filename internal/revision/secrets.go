@@ -79,7 +79,8 @@ func ChangesOnlySecrets(before, after *Revision) bool {
 
 // lacksConfigMap reports whether a snapshot is of a ConfigMap whose data the revision does not have.
 func (r *Revision) lacksConfigMap(c v1alpha2.ConfigSnapshot) bool {
-	return c.Kind == v1alpha2.ConfigMap && !slices.ContainsFunc(r.Config, func(own v1alpha2.ConfigSnapshot) bool { return own.Hash == c.Hash })
+	isSame := func(own v1alpha2.ConfigSnapshot) bool { return own.Hash == c.Hash }
+	return c.Kind == v1alpha2.ConfigMap && !slices.ContainsFunc(r.Config, isSame)
 }
 
 func (r *Revision) writtenImages() sets.Set[string] {

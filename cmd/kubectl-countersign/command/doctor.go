@@ -116,7 +116,7 @@ func readInstallation(ctx context.Context, s *session.Session, o doctorOptions, 
 	return installed, parallel.Do(
 		func() error { return readReleasesAndEndpoints(ctx, s, args, installed) },
 		func() error { return readRestrictedParts(ctx, s, installed) },
-		func() error { return readPoliciesAndOthers(ctx, s, o.policies, installed) },
+		func() error { return readPoliciesAndOthers(ctx, s, o, installed) },
 		func() error { return readSurroundings(ctx, s, installed) },
 		func() (err error) {
 			installed.Manifests, err = s.Manifests(ctx)
@@ -165,12 +165,12 @@ func readReleasesAndEndpoints(ctx context.Context, s *session.Session, args []st
 	return err
 }
 
-func readPoliciesAndOthers(ctx context.Context, s *session.Session, tried []v1alpha2.ApprovalPolicy, installed *view.Installation) (err error) {
+func readPoliciesAndOthers(ctx context.Context, s *session.Session, o doctorOptions, installed *view.Installation) (err error) {
 	w := &view.World{}
 	if err := s.ReadPolicies(ctx, w); err != nil {
 		return err
 	}
-	w.Policies = asIfApplied(w.Policies, tried)
+	w.Policies = asIfApplied(w.Policies, o.policies)
 	installed.Policies = approval.Applicable(w.Policies, s.Namespace)
 	installed.PoliciesHidden = w.PoliciesHidden
 	installed.Others, err = s.Others(ctx, w)

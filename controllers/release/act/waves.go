@@ -22,7 +22,8 @@ func (a *Actor) nextWave(actions []effect.Action) []effect.Action {
 	objects := map[string]bool{}
 	for i, action := range actions {
 		own, object := waveOf(action)
-		if i > 0 && (kind == "" || own != kind || objects[object] || i >= a.Concurrency) {
+		fitsWave := kind != "" && own == kind && !objects[object]
+		if i > 0 && (!fitsWave || i >= a.Concurrency) {
 			return actions[:i]
 		}
 		objects[object] = true

@@ -102,7 +102,8 @@ func ExportCluster(ctx context.Context, c client.Reader, dir string) (int64, err
 
 	var newest int64
 	filter := client.MatchingLabelsSelector{Selector: selectFrom(ctx, c, w.last)}
-	for stored, err := range paging.List[*v1alpha2.AuditRecord](ctx, c, &v1alpha2.AuditRecordList{}, paging.Limits{PageSize: pageSize}, filter) {
+	limits := paging.Limits{PageSize: pageSize}
+	for stored, err := range paging.List[*v1alpha2.AuditRecord](ctx, c, &v1alpha2.AuditRecordList{}, limits, filter) {
 		if apierrors.IsForbidden(err) {
 			err = fmt.Errorf("%w\nThe ClusterRole countersign-release-auditor allows this", err)
 		}

@@ -57,7 +57,8 @@ func (v *visit) selectNamespaces(ctx context.Context) (*namespaceSelection, erro
 	}
 
 	s := &namespaceSelection{Limited: true}
-	mayList, err := parallel.Map(session.ObjectsAtOnce, v.Namespaces, func(name string) (bool, error) { return v.session.In(name).MayList(ctx) })
+	ask := func(name string) (bool, error) { return v.session.In(name).MayList(ctx) }
+	mayList, err := parallel.Map(session.ObjectsAtOnce, v.Namespaces, ask)
 	for i, name := range v.Namespaces {
 		if mayList[i] {
 			s.Namespaces = append(s.Namespaces, name)

@@ -39,7 +39,8 @@ func (u *Planner) mayReachUnapprovedPods(svc *world.Service) bool {
 	return u.in.InColors(v1alpha2.Blue, v1alpha2.Green).Any(func(d *world.Instance) bool {
 		isActive := u.promoted.Active != nil && u.promoted.Active.Color == d.Slot.Color
 		mayBeSelected := !routed.IsInPlace() || routed.Workload == d.Slot.Workload
-		return !isActive && mayBeSelected && !d.Foreign && (d.Exists || slices.ContainsFunc(d.Pods, canGetTraffic))
+		mayHavePods := d.Exists || slices.ContainsFunc(d.Pods, canGetTraffic)
+		return !isActive && mayBeSelected && !d.Foreign && mayHavePods
 	})
 }
 

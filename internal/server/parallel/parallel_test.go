@@ -32,10 +32,10 @@ func TestAnErrorEndsTheCalls(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		slow, fast := errors.New("slow"), errors.New("fast")
 		err := parallel.Each(2, []error{slow, fast, nil}, func(err error) error {
-			switch err {
-			case nil:
+			switch {
+			case err == nil:
 				t.Error("a call began after an error")
-			case slow:
+			case errors.Is(err, slow):
 				time.Sleep(time.Second)
 			}
 			time.Sleep(time.Second)
