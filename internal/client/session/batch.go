@@ -149,7 +149,7 @@ func (b *Batch) newItem(s *Session, kubeContext, name string) *Item {
 	return &Item{Context: kubeContext, Namespace: s.Namespace, Name: name, session: s.Sharing(b.answers[kubeContext])}
 }
 
-// forEachItem works on several items at once. An error fails only its own item.
+// forEachItem works on several items at the same time. An error fails only its own item.
 func forEachItem(items []*Item, do func(*Item) error) {
 	_ = parallel.Each(ReleasesAtOnce, items, func(it *Item) error {
 		if err := do(it); err != nil {

@@ -11,7 +11,7 @@ import (
 	"golang.org/x/sync/errgroup"
 )
 
-// Map calls do for each item, at most limit at once, and returns the results in the order of the items. After an error, it begins no
+// Map calls do for each item, at most limit at the same time, and returns the results in the order of the items. After an error, it begins no
 // call for a later item, and returns the error of the earliest item. With a limit below 2, it needs no goroutine.
 func Map[T, R any](limit int, items []T, do func(T) (R, error)) ([]R, error) {
 	results := make([]R, len(items))
@@ -46,7 +46,7 @@ func Each[T any](limit int, items []T, do func(T) error) error {
 	return err
 }
 
-// Do calls all functions at once, and returns the error of the earliest one that fails.
+// Do calls all functions at the same time, and returns the error of the earliest one that fails.
 func Do(calls ...func() error) error {
 	errs, _ := Map(len(calls), calls, func(call func() error) (error, error) { return call(), nil })
 	return cmp.Or(errs...)

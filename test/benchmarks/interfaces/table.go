@@ -25,7 +25,7 @@ type row struct {
 	// input describes the size, such as "30 Deployments".
 	input string
 	figures
-	baseline
+	baseline baseline
 }
 
 // A baseline is the time of comparable work without Countersign.
