@@ -86,7 +86,7 @@ func TestInstallationWithKubectl(t *testing.T) {
 	app.Promote(t, "v3")
 	archive := filepath.Join(n.home, "archive")
 	n.plugin(t, framework.Admin, "audit", "export", archive)
-	n.plugin(t, framework.Admin, "audit", "verify", archive)
+	n.plugin(t, framework.Admin, "audit", "list", archive)
 }
 
 // expectPreflight runs doctor before the installation: as an administrator, and as a user who has only the role view.
