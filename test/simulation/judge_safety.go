@@ -355,7 +355,8 @@ func (o *oracle) automatic(actor string, a *v1alpha2.ActiveStatus, sw *v1alpha2.
 		return
 	}
 	target := o.offered[sw.To.Digest]
-	restoresBackend := o.databaseIn(sw.To.Digest) != nil || slices.ContainsFunc(sw.To.Services, func(service v1alpha2.RoutedService) bool {
+	restoresDatabase := o.databaseIn(sw.To.Digest) != nil && o.databaseContent(sw.To.Digest) != o.databaseContent(a.Digest)
+	restoresBackend := restoresDatabase || slices.ContainsFunc(sw.To.Services, func(service v1alpha2.RoutedService) bool {
 		backend := target.backendOf(service.Name)
 		return backend != "" && (target.blueGreen[backend] == "" || o.readyPods(backend, sw.To.Color) > 0)
 	})
