@@ -12,7 +12,6 @@ import (
 	"strings"
 
 	appsv1 "k8s.io/api/apps/v1"
-	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/countersign/countersign/api/v1alpha2"
@@ -123,9 +122,9 @@ func (s *sim) recordsAtRest(rel *v1alpha2.Release) {
 		s.violate("I1", "%s is the rollback target, but is not the previous revision", target)
 	}
 	if c := st.Candidate; c != nil && c.Halted == nil && c.ObservedGeneration == rel.Generation {
-		// The operator cannot compute a stalled candidate again, so it stores it only after the fix, and before the promotion.
+		// The operator cannot compute a candidate without its Services, so it stores it only after the fix, and before the promotion.
 		wasDenied := s.parts.denials.lifted["create ControllerRevision/"+storedName(c.Digest)]
-		if !wasDenied || !meta.IsStatusConditionTrue(st.Conditions, v1alpha2.ConditionStalled) {
+		if !wasDenied || !slices.ContainsFunc(rel.Spec.Services, s.isLost) {
 			needed = append(needed, c.Digest)
 		}
 	}

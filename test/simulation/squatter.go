@@ -227,3 +227,9 @@ func (s *sim) changeListedNames(rel *v1alpha2.Release) {
 		}
 	}
 }
+
+// isLost reports whether a listed Service is missing, or the squatter has taken its name.
+func (s *sim) isLost(ref v1alpha2.ServiceRef) bool {
+	svc, exists := s.server.get(serviceKey(ref.Name)).(*corev1.Service)
+	return !exists || isSquatted(svc)
+}
