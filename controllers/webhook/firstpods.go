@@ -7,6 +7,8 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
+	"slices"
 	"time"
 
 	"gomodules.xyz/jsonpatch/v2"
@@ -81,9 +83,8 @@ func (w *Webhook) whyFirstPodsWait(ctx context.Context, namespace string, ref v1
 		return "", nil
 	}
 
-	settleTime := apply.WorkloadSettlesAt(workload.GetCreationTimestamp().Time, time.Since(began))
-	if application.Of(workload) != "" && w.Now().Before(settleTime) {
-		return "starts in a few seconds, unless a Release of the same apply names it", nil
+	if why, err := w.whyApplyMayGoOn(ctx, workload, time.Since(began)); why != "" || err != nil {
+		return why, err
 	}
 	if ref.Kind == v1alpha2.JobKind {
 		return w.whyJobIsHeld(ctx, namespace, ref.Name)
@@ -94,6 +95,35 @@ func (w *Webhook) whyFirstPodsWait(ctx context.Context, namespace string, ref v1
 	}
 	// The operator has not paused the workload yet.
 	return "starts no Pod, because Release " + release + " runs its template after approval", nil
+}
+
+// whyApplyMayGoOn is whyFirstPodsWait for the time in which the tool that has created a workload can still write its Release.
+func (w *Webhook) whyApplyMayGoOn(ctx context.Context, workload client.Object, latency time.Duration) (string, error) {
+	creation := workload.GetCreationTimestamp().Time
+	switch {
+	case application.Of(workload) == "" || !w.Now().Before(apply.ReleaseIsDueAt(creation, latency)):
+		return "", nil
+	case w.Now().Before(apply.WorkloadSettlesAt(creation, latency)):
+		return "waits for a Release of the same apply to name it", nil
+	}
+	for rel, err := range releaseMetadataIn(ctx, w.Live, workload.GetNamespace()) {
+		if err != nil {
+			return "", fmt.Errorf("list the Releases of namespace %s: %w", workload.GetNamespace(), err)
+		}
+		if application.Includes(workload, rel) && !wasAppliedAfter(rel, workload) {
+			return "waits for the same apply to name it in Release " + rel.GetName(), nil
+		}
+	}
+	return "", nil
+}
+
+// wasAppliedAfter reports whether a tool that has written a workload has changed a Release since the creation of that workload.
+func wasAppliedAfter(rel, workload client.Object) bool {
+	return slices.ContainsFunc(rel.GetManagedFields(), func(write metav1.ManagedFieldsEntry) bool {
+		isLater := write.Time != nil && !write.Time.Time.Before(workload.GetCreationTimestamp().Time)
+		isSameTool := func(other metav1.ManagedFieldsEntry) bool { return other.Manager == write.Manager }
+		return isLater && write.Subresource == "" && slices.ContainsFunc(workload.GetManagedFields(), isSameTool)
+	})
 }
 
 // mayAwaitRelease reports whether a workload has never run, and a Release may name it. For a Deployment, the match condition of the

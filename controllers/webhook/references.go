@@ -8,6 +8,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"iter"
 	"maps"
 	"slices"
 	"strings"
@@ -72,11 +73,7 @@ func releaseOf(ctx context.Context, live client.Reader, namespace string, ref v1
 	}
 	ctx, cancel := forRequiredReads(ctx)
 	defer cancel()
-	list := &metav1.PartialObjectMetadataList{}
-	list.SetGroupVersionKind(v1alpha2.GroupVersion.WithKind("ReleaseList"))
-	limits := paging.Limits{PageSize: releasesAtOnce}
-	labeled := client.MatchingLabels{key: "true"}
-	for rel, err := range paging.List[client.Object](ctx, live, list, limits, client.InNamespace(namespace), labeled) {
+	for rel, err := range releaseMetadataIn(ctx, live, namespace, client.MatchingLabels{key: "true"}) {
 		if err != nil {
 			return "", fmt.Errorf("find the Release of %s %s/%s: %w", ref.Kind, namespace, ref.Name, err)
 		}
@@ -85,6 +82,16 @@ func releaseOf(ctx context.Context, live client.Reader, namespace string, ref v1
 		}
 	}
 	return "", nil
+}
+
+// releaseMetadataIn yields the metadata of the Releases of a namespace.
+func releaseMetadataIn(
+	ctx context.Context, live client.Reader, namespace string, options ...client.ListOption,
+) iter.Seq2[client.Object, error] {
+	list := &metav1.PartialObjectMetadataList{}
+	list.SetGroupVersionKind(v1alpha2.GroupVersion.WithKind("ReleaseList"))
+	limits := paging.Limits{PageSize: releasesAtOnce}
+	return paging.List[client.Object](ctx, live, list, limits, append(options, client.InNamespace(namespace))...)
 }
 
 // newReferences returns the objects in spec.workloads that the previous spec does not name.

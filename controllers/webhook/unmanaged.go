@@ -282,13 +282,13 @@ func unmanagedWorkloadWarning(req admission.Request, workload *anyWorkload, verd
 		return fmt.Sprintf("%s belongs to no Release, so %s. Exception %s lacks %.100q in %s",
 			name, result, verdict.Exception, verdict.Value, verdict.Field)
 	case canBeSource(req.Kind.Kind) && req.Operation == admissionv1.Create && application.Of(&workload.Metadata) != "":
-		return fmt.Sprintf("%s is new, and waits a few seconds for a Release to name it in spec.workloads. Otherwise, %s", name, result)
+		return fmt.Sprintf("%s is new, and first waits for a Release to name it in spec.workloads. Otherwise, %s", name, result)
 	case canBeSource(req.Kind.Kind):
 		return fmt.Sprintf("%s belongs to no Release yet, so %s. Name it in spec.workloads of a Release, or %s", name, result, ask)
 	case hookTime != hook.NoHook && !canWait:
 		return fmt.Sprintf("%s is a hook that no Release can hold, so %s. Turn it off, or %s", name, result, ask)
 	case req.Kind.Kind == "Job" && hook.IsOrdinaryJobOfChart(&workload.Metadata):
-		return fmt.Sprintf("%s is new, and waits a few seconds for a Release to name it in spec.prePromotionJobs. Otherwise, %s",
+		return fmt.Sprintf("%s is new, and first waits for a Release to name it in spec.prePromotionJobs. Otherwise, %s",
 			name, result)
 	case req.Kind.Kind == "Job" && hookTime == hook.BeforeUpgrade:
 		return fmt.Sprintf("%s belongs to no Release, so %s. "+

@@ -18,7 +18,7 @@ import (
 func TestTenantDataIsNotExpanded(t *testing.T) {
 	exclusivePool.join(t)
 	s := openWholeChart(t)
-	s.ship(t, "v1", webOnly, "Deployment shop is new, and waits a few seconds for a Release")
+	s.ship(t, "v1", webOnly, "Deployment shop is new, and first waits for a Release")
 	create := func(t *testing.T, manifest string) *unstructured.Unstructured {
 		t.Helper()
 		sent := object(t, manifest)

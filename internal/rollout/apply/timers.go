@@ -34,6 +34,8 @@ const (
 	// hookDelay is how long a tool may take from the end of its last hook to its other objects. That is more than a pause,
 	// because the tool first has to notice the end, and to delete the hook. An apply waits so long only if it has just hooks.
 	hookDelay = 6 * pause
+	// releaseDelay is how long a tool may take from a new workload to the Release that its application already has.
+	releaseDelay = 12 * pause
 	// hookPoll is how often the operator looks whether a hook with Pods has ended. It is shorter than hookDelay, so it adds no wait.
 	hookPoll = 2 * pause
 )
@@ -73,10 +75,16 @@ const (
 	maxSlowApply     = time.Minute
 )
 
-// WorkloadSettlesAt returns until when a new Deployment or CronJob starts no Pod, because a Release of the same apply may name it.
+// WorkloadSettlesAt returns until when a new workload or Job starts no Pod, because a Release of the same apply may name it.
 // latency is how long a request to the API server currently takes.
 func WorkloadSettlesAt(creation time.Time, latency time.Duration) time.Time {
 	return creation.Add(firstPodsDelay + min(requestsPerApply*latency, maxSlowApply))
+}
+
+// ReleaseIsDueAt replaces WorkloadSettlesAt if the application has a Release that the tool has yet to write. A large chart or a distant
+// client can need that long without any pause. The wait has to end, because a tool skips an unchanged Release.
+func ReleaseIsDueAt(creation time.Time, latency time.Duration) time.Time {
+	return WorkloadSettlesAt(creation, latency).Add(releaseDelay - firstPodsDelay)
 }
 
 // PruningSettlesAt returns the time until which a deployment tool can still prune the objects that a Release has stopped using.

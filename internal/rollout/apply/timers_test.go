@@ -10,6 +10,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/countersign/countersign/api/v1alpha2"
+	"github.com/countersign/countersign/internal/workload/statefulset"
 )
 
 func TestHowLongACandidateWaitsForMoreWrites(t *testing.T) {
@@ -57,6 +58,9 @@ func TestTimersKeepTheirPromises(t *testing.T) {
 	afterPause := noon.Add(pause + time.Second)
 	if wait := WorkloadSettlesAt(noon, time.Second).Sub(noon); wait < 30*time.Second || WorkloadSettlesAt(noon, time.Hour).Sub(noon) > 2*time.Minute {
 		t.Errorf("on a slow cluster, a new workload waits for %s", wait)
+	}
+	if wait := ReleaseIsDueAt(noon, time.Hour).Sub(noon); wait >= statefulset.NewFor {
+		t.Errorf("a StatefulSet can wait for %s, and then counts as one that has run", wait)
 	}
 	if !WorkloadSettlesAt(noon, 0).After(afterPause) {
 		t.Errorf("a pause of %s outlasts a timer", pause)

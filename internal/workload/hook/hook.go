@@ -13,7 +13,7 @@
 //	the operator runs the stored template after the approval, as a pre-promotion Job
 //
 // The operator also stores the hooks that no jobRef names yet, because the Release can come later in the same apply. Such a
-// hook runs normally, unless a policy denies its Pods. An ordinary Job first waits a few seconds for that Release, and then completes
+// hook runs normally, unless a policy denies its Pods. An ordinary Job first waits for that Release, and then completes
 // without a Pod if a jobRef names it.
 //
 // Once its application has a Release, a hook that precedes an upgrade needs a jobRef or an entry in spec.immediateHooks. The webhook

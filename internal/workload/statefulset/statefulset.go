@@ -31,7 +31,8 @@ import (
 const HeldPartition int32 = 1 << 30
 
 // NewFor is how long a StatefulSet without Pods counts as new. An older one may just have lost its only Pod.
-const NewFor = time.Minute
+// It is longer than the webhook makes the first Pod wait for a Release.
+const NewFor = 3 * time.Minute
 
 // Annotations are those that the operator writes to a StatefulSet together with its current revision.
 var Annotations = []string{v1alpha2.EpochAnnotation, v1alpha2.DigestAnnotation, v1alpha2.ContentHashAnnotation, v1alpha2.WrittenAnnotation}

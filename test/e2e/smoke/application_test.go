@@ -37,7 +37,7 @@ func TestRegulatedApplication(t *testing.T) {
 
 	output := app.upgradeChart(t, app.PinnedDemoImage(t, "v1"), "migration.enabled=false")
 	const workloads = 3 // Helm creates them before the Release
-	namesWorkloads := strings.Count(output, "is new, and waits a few seconds") == workloads
+	namesWorkloads := strings.Count(output, "is new, and first waits") == workloads
 	hasAdvice := strings.Contains(output, "kubectl describe release") && strings.Contains(output, "waits for the first approval")
 	if !namesWorkloads || !hasAdvice || strings.Count(output, "Warning:") != workloads+2 {
 		t.Errorf("the installation should print one warning for each workload, one that says where to look, and one on --wait:\n%s", output)
