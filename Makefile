@@ -1,7 +1,7 @@
 # Copyright The Countersign Authors.
 # SPDX-License-Identifier: Apache-2.0
 
-IMG            ?= countersign.local/operator:v0.5.0
+IMG            ?= countersign.local/operator:v0.6.0
 CONTAINER_TOOL ?= docker
 SEEDS          ?= 2000
 N              ?= 300
@@ -106,7 +106,7 @@ site: ## Build the docs into dist/site with MkDocs Material, and fail if a link 
 	@hack/run cluster install mkdocs
 	PATH="$$PATH:$(CURDIR)/bin/mkdocs/bin" PYTHONDONTWRITEBYTECODE=1 NO_MKDOCS_2_WARNING=1 mkdocs build --config-file hack/gen/site/mkdocs.yml
 
-publish: ## Publish image, chart, install.yaml, plugin and signatures: VERSION=v0.5.0 REGISTRY=… ADDRESS=… COSIGN_KEY=…
+publish: ## Publish image, chart, install.yaml, plugin and signatures: VERSION=v0.6.0 REGISTRY=… ADDRESS=… COSIGN_KEY=…
 	@hack/release/publish.sh
 
 ##@ Deployment (to the current kubectl context)

@@ -17,7 +17,7 @@ install() {
 }
 
 deploy() {
-  kubectl kustomize config/default | sed "s|image: countersign.local/operator:v0.5.0|image: $1|" | kubectl apply --server-side -f -
+  kubectl kustomize config/default | sed "s|image: countersign.local/operator:v0.6.0|image: $1|" | kubectl apply --server-side -f -
   kubectl rollout status "${system[@]}" "$operator" deployment/countersign-webhook --timeout=5m
 }
 

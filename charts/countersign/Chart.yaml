@@ -5,8 +5,8 @@ apiVersion: v2
 name: countersign
 description: Blue/green deployments for Kubernetes with enforced four-eyes approval and automatic rollback
 type: application
-version: 0.5.0
-appVersion: v0.5.0
+version: 0.6.0
+appVersion: v0.6.0
 # docs/reference/stability.md says what the oldest versions lack.
 kubeVersion: ">=1.32.0-0"
 keywords: [blue-green, progressive-delivery, approvals, separation-of-duties, compliance]

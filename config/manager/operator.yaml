@@ -41,7 +41,7 @@ spec:
             app.kubernetes.io/component: operator
       containers:
       - name: operator
-        image: countersign.local/operator:v0.5.0
+        image: countersign.local/operator:v0.6.0
         args:
         - --webhook=false
         - --namespace=$(NAMESPACE)

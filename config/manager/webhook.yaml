@@ -40,7 +40,7 @@ spec:
             app.kubernetes.io/component: webhook
       containers:
       - name: webhook
-        image: countersign.local/operator:v0.5.0
+        image: countersign.local/operator:v0.6.0
         args:
         - --controller=false
         - --namespace=$(NAMESPACE)

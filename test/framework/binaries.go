@@ -65,8 +65,8 @@ func RequirePackages(t T, tools ...string) {
 	Must(t, build.EnsurePrograms(Context(), t.Output(), tools...))
 }
 
-// PreviousVersion is the Git revision from which the upgrade tests start. It is version 0.4.0.
-const PreviousVersion = "ec4d4d25"
+// PreviousVersion is the Git revision from which the upgrade tests start. It is version 0.5.0.
+const PreviousVersion = "9760a9fd"
 
 // Checkout returns a directory with the files of a Git revision of this repository. It needs the full history.
 func Checkout(t T, revision string) string {

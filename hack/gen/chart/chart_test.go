@@ -346,9 +346,9 @@ func TestValues(t *testing.T) {
 	}...)
 	byDefault := mustRender(t, "")
 	for _, row := range append(rows, []row{
-		{"image.repository", "image: {repository: example.com/a/b}", both, container + "image", `"example.com/a/b:v0.5.0"`},
-		{"image.registry", on + "}\nimage: {registry: 'registry.example.com:5000/mirror', repository: example.com/a/b}", all, container + "image", `"registry.example.com:5000/mirror/a/b:v0.5.0"`},
-		{"image.registry", "image: {registry: registry.example.com, repository: a/b}", both, container + "image", `"registry.example.com/a/b:v0.5.0"`},
+		{"image.repository", "image: {repository: example.com/a/b}", both, container + "image", `"example.com/a/b:v0.6.0"`},
+		{"image.registry", on + "}\nimage: {registry: 'registry.example.com:5000/mirror', repository: example.com/a/b}", all, container + "image", `"registry.example.com:5000/mirror/a/b:v0.6.0"`},
+		{"image.registry", "image: {registry: registry.example.com, repository: a/b}", both, container + "image", `"registry.example.com/a/b:v0.6.0"`},
 		{"commonLabels", on + "}\ncommonLabels: {team: a}", all, "spec.template.metadata.labels.team", `"a"`},
 		{"serviceAccount.annotations", "serviceAccount: {annotations: {a: b}}", accounts[:1], "metadata.annotations", `{"a":"b"}`},
 		{"webhook.serviceAccount.annotations", "webhook: {serviceAccount: {annotations: {a: b}}}", accounts[1:2], "metadata.annotations", `{"a":"b"}`},

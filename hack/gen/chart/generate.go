@@ -285,7 +285,7 @@ func deployment(name, last, flags string) []edit {
       {{- toYaml . | nindent 6 }}
       {{- end }}
 `, times: 1},
-		{from: "        image: countersign.local/operator:v0.5.0\n", to: `        image: {{ include "countersign.image" . }}
+		{from: "        image: countersign.local/operator:v0.6.0\n", to: `        image: {{ include "countersign.image" . }}
         {{- with .Values.image.pullPolicy }}
         imagePullPolicy: {{ . }}
         {{- end }}

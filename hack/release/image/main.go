@@ -40,7 +40,7 @@ func main() {
 		},
 	}
 	cmd.Flags().StringVar(&dir, "dir", "dist", "directory for countersign-image.tar and countersign.cdx.json")
-	cmd.Flags().StringVar(&ref, "ref", "countersign.local/operator:v0.5.0", "name and tag of the image; the tag is its version")
+	cmd.Flags().StringVar(&ref, "ref", "countersign.local/operator:v0.6.0", "name and tag of the image; the tag is its version")
 	if err := cmd.ExecuteContext(context.Background()); err != nil {
 		os.Exit(1)
 	}
