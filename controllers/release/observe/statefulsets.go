@@ -142,6 +142,7 @@ func (o *Observer) readStatefulSet(ctx context.Context, w *world.World, instance
 		CurrentRevision: set.Status.CurrentRevision,
 		UpdateRevision:  set.Status.UpdateRevision,
 		IsUpdating:      set.Status.ObservedGeneration < set.Generation || set.Status.UpdatedReplicas != set.Status.Replicas,
+		CountsPods:      set.Status.Replicas > 0,
 	}
 	if err := cmp.Or(o.readOwnRevisions(ctx, w, instance), o.readUnlabeledPods(ctx, set, instance)); err != nil {
 		return err

@@ -127,7 +127,7 @@ func nextEntry(in *world.World, r promoted.Revisions, instance *world.Instance) 
 		entry.AdoptedRevision = cmp.Or(entry.AdoptedRevision, revisionOfEarlierPods(instance, wasHeld))
 		return entry, true
 	}
-	hasRun := len(instance.Members()) > 0 || in.HasPassed(set.CreationTime.Add(statefulset.NewFor))
+	hasRun := len(instance.Members()) > 0 || set.CountsPods || in.HasPassed(set.CreationTime.Add(statefulset.NewFor))
 	if hasRun {
 		entry.AdoptedRevision = set.UpdateRevision
 	}

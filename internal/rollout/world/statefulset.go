@@ -29,6 +29,8 @@ type StatefulSet struct {
 	CurrentRevision, UpdateRevision string
 	// IsUpdating is true until Kubernetes has seen that template, and has no Pod of another one.
 	IsUpdating bool
+	// CountsPods is true if its status has Pods. That stays so while Kubernetes replaces the only one.
+	CountsPods bool
 	// OwnRevision is the ControllerRevision that the Instance describes: the current one, or else the operator's newest. It can be empty.
 	OwnRevision string
 	// OwnRevisions has all that the operator has for it. An Invalid one has other data than its name says.
