@@ -130,7 +130,7 @@ func (r *report) whyServiceIsUnavailable() string {
 			return isRoutedToIt && !svc.Endpoints.HasReady(deployment.Slot.Color) && !r.isFollowingSwitch(svc)
 		})
 		if unserved != nil {
-			return fmt.Sprintf("Service %s has no ready endpoint in %s", unserved.Name, deployment.Slot)
+			return fmt.Sprintf("Service %s has no ready endpoint in %s%s", unserved.Name, deployment.Slot, r.in.TroubleSuffixOf(deployment))
 		}
 	}
 	for _, ref := range r.in.Spec.Written.Services {
