@@ -1,4 +1,12 @@
 # An application with a configuration file, a dozen variables, a sidecar and a worker. The tests replace the words in capitals.
+# The Release comes first. Adopted Pods would use the ConfigMap itself, so each change of it would add a warning.
+apiVersion: countersign.dev/v1alpha2
+kind: Release
+metadata: {name: shop}
+spec:
+  workloads: [{name: shop}, {name: mail, strategy: InPlace}]
+  services: [{name: shop}]
+---
 apiVersion: v1
 kind: ConfigMap
 metadata: {name: shop}
@@ -82,10 +90,3 @@ spec:
         image: registry.example.com/shop:VERSION
         args: [send-mail]
         env: [{name: BATCH_SIZE, value: "10"}]
----
-apiVersion: countersign.dev/v1alpha2
-kind: Release
-metadata: {name: shop}
-spec:
-  workloads: [{name: shop}, {name: mail, strategy: InPlace}]
-  services: [{name: shop}]
