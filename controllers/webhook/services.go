@@ -126,8 +126,10 @@ func (w ServiceWebhook) describeWaitingPorts(ctx context.Context, svc *corev1.Se
 
 // handleUnownedService reviews the creation of a Service, or the change of a Service that no Release owns.
 func (w ServiceWebhook) handleUnownedService(ctx context.Context, req admission.Request, stored, sent *corev1.Service) admission.Response {
-	if why := describeLimitsOfService(ctx, w.Live, req.Namespace, sent); why != "" && sent.Size() > stored.Size() {
-		return admission.Denied(why)
+	if sent.Size() > stored.Size() {
+		if why := describeLimitsOfService(ctx, w.Live, req.Namespace, sent); why != "" {
+			return admission.Denied(why)
+		}
 	}
 	admitted := servicespec.Admitted{Service: sent.DeepCopy(), NewPortsHash: servicespec.ManifestHash(sent)}
 	admitted.Annotations = editableCopy(sent.Annotations)
