@@ -84,7 +84,7 @@ func WorkloadSettlesAt(creation time.Time, latency time.Duration) time.Time {
 // ReleaseIsDueAt replaces WorkloadSettlesAt if the application has a Release that the tool has yet to write. A large chart or a distant
 // client can need that long without any pause. The wait has to end, because a tool skips an unchanged Release.
 func ReleaseIsDueAt(creation time.Time, latency time.Duration) time.Time {
-	return WorkloadSettlesAt(creation, latency).Add(releaseDelay - firstPodsDelay)
+	return creation.Add(max(releaseDelay, 2*WorkloadSettlesAt(creation, latency).Sub(creation)))
 }
 
 // PruningSettlesAt returns the time until which a deployment tool can still prune the objects that a Release has stopped using.
