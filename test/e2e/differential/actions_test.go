@@ -463,7 +463,10 @@ func (r *run) goBack(a action) {
 	result := r.write(target.clone(), options)
 	if result.err != nil && r.findDifference(wrongExitCode(result, mustWork), s) != nil {
 		r.judge(wrongExitCode(result, mustWork), s)
-		r.mustSucceed(r.helm("", "rollback", "shop", strconv.Itoa(latest), "--history-max=0"))
+		if undo := r.helm("", "rollback", "shop", strconv.Itoa(latest), "--history-max=0"); undo.err != nil {
+			r.judge(wrongExitCode(undo, mustWork), s)
+			r.mustSucceed(r.runHelm(written.clone(), writeOptions{}))
+		}
 		r.written = written
 		options.revision = 0
 		result = r.write(target.clone(), options)

@@ -104,7 +104,8 @@ var knownDifferences = []difference{
 			"Helm 3.19 cannot roll back to an object that exists but is missing from its latest revision.",
 		warning: "helm rollback can fail on a kept object",
 		workaround: "Upgrade to the earlier version, or run `kubectl countersign rollback`. " +
-			"If `helm rollback` has already failed, first roll back to the Helm revision before that attempt.",
+			"If `helm rollback` has already failed, first roll back to the Helm revision before that attempt. " +
+			"If that fails too, upgrade to the version of that revision instead.",
 		matches: func(f finding, s situation) bool {
 			return f.object == mustWork && s.rollsBackWithHelm3 && f.mentions("with the name")
 		},
