@@ -105,6 +105,13 @@ func (w *World) FormerWorkloadBehind(svc *Service) *FormerWorkload {
 	return Find(w.FormerWorkloads, func(former *FormerWorkload) bool { return SelectorMatches(svc.Manifest.Selector, former.PodLabels) })
 }
 
+// staysWithTeam reports whether the team keeps the Deployment behind a Service, so that no new workload is that one under another name.
+func (w *World) staysWithTeam(svc *Service, backend v1alpha2.Backend) bool {
+	former := w.FormerWorkloadBehind(svc)
+	isRemoved := w.Spec.Workload(backend.Workload) == nil
+	return isRemoved && former != nil && former.Slot.Workload == backend.Workload && former.WhyStopped == ""
+}
+
 // HasPodsOfTeam reports whether a Service that loses its backend has other Pods, or gets them with the promotion.
 func (w *World) HasPodsOfTeam(active *v1alpha2.ActiveStatus, svc *Service) bool {
 	former := w.FormerWorkloadBehind(svc)

@@ -132,11 +132,16 @@ func (w *World) NewestBackendOf(svc *Service) v1alpha2.Backend {
 func (w *World) backendIn(workloads []v1alpha2.Workload, svc *Service) v1alpha2.Backend {
 	active := w.Release.Status.Active
 	isUnlisted := active.Routes(svc.Name) && !v1alpha2.HasService(w.Spec.Written.Services, svc.Name)
-	if selected := svc.backendAmong(workloads); selected.Workload != "" && !isUnlisted {
+	selected := svc.backendAmong(workloads)
+	if selected.Workload != "" && !isUnlisted {
 		return selected
 	}
 	if active.Routes(svc.Name) {
-		return CounterpartOf(v1alpha2.BackendOf(active.Services, svc.Name), w.WorkloadsOf(&active.RevisionStatus), workloads)
+		approved := v1alpha2.BackendOf(active.Services, svc.Name)
+		if isUnlisted && selected.Workload == "" && w.staysWithTeam(svc, approved) {
+			return approved
+		}
+		return CounterpartOf(approved, w.WorkloadsOf(&active.RevisionStatus), workloads)
 	}
 	if returned := DeploymentNamed(svc.Workload, workloads); returned != nil { // It still has the selector of an earlier revision.
 		return returned.Backend()

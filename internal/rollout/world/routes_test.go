@@ -81,6 +81,26 @@ func TestServiceOfRemovedWorkloadHasNoPreview(t *testing.T) {
 	}
 }
 
+// The new workload has the place and the image of the removed one, so it looks like that one under another name.
+func TestAServiceStaysWithTheDeploymentThatItsTeamKeeps(t *testing.T) {
+	for teamKeepsIt, want := range map[bool]string{true: "api", false: "mail"} {
+		w := worldWithAPI()
+		active := w.Release.Status.Active
+		pod := corev1.PodSpec{Containers: []corev1.Container{{Image: "shop"}}}
+		w.WorkloadsOf(&active.RevisionStatus)[1].Template.Spec = pod
+		w.Spec.Workloads[1].Workload = deployments("mail=mail")[0]
+		w.Spec.Workloads[1].Template.Spec = pod
+		w.Spec.Written.Services = nil
+		if teamKeepsIt {
+			w.FormerWorkloads = []FormerWorkload{{Slot: active.SlotBehind("api"), Source: "api", PodLabels: map[string]string{"app": "api"}}}
+		}
+		got := w.NewestBackendOf(&w.Services[0]).Workload
+		if returns := w.ReturnsToTeam(active, &w.Services[0]); got != want || returns != teamKeepsIt {
+			t.Errorf("if the team keeps it is %t, the Service reaches %s, and returns to the team is %t", teamKeepsIt, got, returns)
+		}
+	}
+}
+
 // worldWithAPI has an active revision and a spec whose Service api selects the worker api.
 func worldWithAPI() *World {
 	w := &World{}
