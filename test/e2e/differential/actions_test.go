@@ -257,7 +257,7 @@ func (r *run) promote(a action, next values) {
 	r.approved = &next
 	r.users.expect(*earlier, next)
 	r.vote(r.app.TryApprove)
-	r.updateTwin(true)
+	r.updateTwin(next.Migration != migrationAsHook || r.hasUpgraded) // kubectl set image runs no hook
 	if changesDatabase(*earlier, next) {
 		r.awaitRolloutOfDatabase()
 	}

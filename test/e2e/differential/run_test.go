@@ -53,6 +53,8 @@ type run struct {
 	releaseReplicas int
 	// hasDisabledWorkload is true once the team has turned off an optional workload.
 	hasDisabledWorkload bool
+	// hasUpgraded is true once the tool has written again after the installation.
+	hasUpgraded bool
 	// hasDrifted is true once kubectl has changed an object of the chart.
 	hasDrifted bool
 	// pipeline waits for the release of the written values. replaced has those that have waited for earlier values.

@@ -187,6 +187,7 @@ type writeOptions struct {
 func (r *run) write(v values, options writeOptions) (result receipt) {
 	was := r.written
 	r.written = &v
+	r.hasUpgraded = was != nil
 	for _, w := range v.Workloads {
 		r.hasDisabledWorkload = r.hasDisabledWorkload || w.Disabled
 	}
