@@ -553,7 +553,7 @@
     For details: kubectl describe release NAME -n NAMESPACE
     Approve again, because the digest has changed: kubectl countersign approve NAME -n NAMESPACE
     approver. To see the missing approvals: kubectl get release NAME -n NAMESPACE
-    again when the gate opens: kubectl get release NAME -n NAMESPACE
+    again when it is allowed to: kubectl get release NAME -n NAMESPACE
     missing. To see the missing approvals: kubectl get release NAME -n NAMESPACE
     approvers. To see the missing approvals: kubectl get release NAME -n NAMESPACE
     current digest: kubectl countersign approve NAME -n NAMESPACE

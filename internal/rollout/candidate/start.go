@@ -53,7 +53,7 @@ func (c *Candidate) announceClosedGate() {
 		c.out.RecordEvent(effect.EventApprovalRequested, text.Sentences(message, c.in.IrreversibleWarning()))
 	case stored.Size != "" && stored.Size != v1alpha2.NoSize:
 		c.out.RecordWarningEvent(effect.EventCandidateStopped, fmt.Sprintf(
-			"The operator stops revision %d in %s, which may run only while the gate is open", cand.RevisionNumber, cand.Color))
+			"The operator stops revision %d in %s, which may run only while its promotion is allowed", cand.RevisionNumber, cand.Color))
 	}
 }
 

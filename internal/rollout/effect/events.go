@@ -121,9 +121,9 @@ func EventExplanations() []Explanation {
 		},
 		{
 			Reason: EventCandidateStopped,
-			Means: "The candidate may run only while the gate is open, and the gate has closed. " +
+			Means: "The candidate may run only while its promotion is allowed, and that has ended. " +
 				"The operator terminates its Pods and check Jobs.",
-			Next: "See what the Release waits for. The candidate starts again when the gate opens: " +
+			Next: "See what the Release waits for. The candidate starts again when it is allowed to: " +
 				"kubectl get release NAME -n NAMESPACE",
 		},
 		{
@@ -161,7 +161,7 @@ func EventExplanations() []Explanation {
 		},
 		{
 			Reason: EventJobStarted,
-			Means:  "The gate is open, and the operator starts a pre-promotion Job, such as a migration.",
+			Means:  "The promotion is allowed, and the operator starts a pre-promotion Job, such as a migration.",
 			Next:   nothingToDo,
 		},
 		{
@@ -217,7 +217,7 @@ func EventExplanations() []Explanation {
 			Means: "A promotion was interrupted before any traffic moved, for example by a restart of the operator " +
 				"or by a change of a policy. " +
 				"The operator canceled it.",
-			Next: "Nothing. The operator checks the candidate again, and promotes it if the gate is still open.",
+			Next: "Nothing. The operator checks the candidate again, and promotes it if that is still allowed.",
 		},
 		{
 			Reason: EventTrafficSwitched,
