@@ -118,7 +118,7 @@ func TestPackagesReplaceSourceBuilds(t *testing.T) {
 		release             Kubernetes
 		installer, compiled string
 	}{
-		"demo":                {Demo, "true", "kube " + containerd},
+		"demo":                {Demo, "true", "kube"},
 		"packaged":            {Packaged, "true", "etcd kube " + containerd},
 		"newest":              {Newest, "true", everything},
 		"failed installation": {Demo, "false", everything},
@@ -153,13 +153,15 @@ func TestCompiledProgramIsNotInstalled(t *testing.T) {
 	}
 }
 
-// useInstaller gives the test an empty cache, and a shell script in place of micromamba.
+// useInstaller gives the test an empty cache, and a shell script in place of each package manager.
 func useInstaller(t *testing.T, script string) {
 	path := t.TempDir()
 	t.Setenv("PATH", path)
 	t.Setenv("COUNTERSIGN_CACHE", t.TempDir())
-	if err := os.WriteFile(filepath.Join(path, "micromamba"), []byte("#!/bin/sh\n"+script), 0o700); err != nil {
-		t.Fatal(err)
+	for _, program := range []string{"micromamba", "apt-get", "dpkg-deb", "rm"} {
+		if err := os.WriteFile(filepath.Join(path, program), []byte("#!/bin/sh\n"+script), 0o700); err != nil {
+			t.Fatal(err)
+		}
 	}
 }
 

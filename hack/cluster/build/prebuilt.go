@@ -13,18 +13,20 @@ import (
 	"slices"
 )
 
-// prebuilt is a conda-forge package that replaces programs of hack/cluster/runtime.
+// prebuilt is a package that replaces programs of hack/cluster/runtime.
 type prebuilt struct {
+	from     installer
 	spec     string
 	dir      string // of the programs, relative to the environment's prefix
 	programs []string
 }
 
-// conda-forge has neither containerd nor kwok. Debian's containerd and runc would conflict with Docker's packages.
+// conda-forge has neither containerd nor kwok. Debian's containerd is old, so only the demo uses it.
 var (
-	prebuiltEtcd = prebuilt{"etcd=3.4.16", "bin", []string{"etcd"}}
-	prebuiltRunc = prebuilt{"runc=1.4.1", "bin", []string{"runc"}}
-	prebuiltCNI  = prebuilt{"cni-plugins=1.3.0", "lib/cni", []string{"bridge", "loopback", "host-local"}}
+	prebuiltEtcd       = prebuilt{condaForge, "etcd=3.4.16", "bin", []string{"etcd"}}
+	prebuiltRunc       = prebuilt{condaForge, "runc=1.4.1", "bin", []string{"runc"}}
+	prebuiltCNI        = prebuilt{condaForge, "cni-plugins=1.3.0", "lib/cni", []string{"bridge", "loopback", "host-local"}}
+	prebuiltContainerd = prebuilt{debian, "containerd", "usr/bin", []string{"containerd", "containerd-shim-runc-v2", "ctr"}}
 )
 
 // prebuiltFor returns the packages for a release. Newest has none, so that it also tests the source builds.
@@ -34,6 +36,9 @@ func prebuiltFor(set Set, release Kubernetes) (packages []prebuilt) {
 	}
 	if set == Real && release != Newest {
 		packages = append(packages, prebuiltRunc, prebuiltCNI)
+	}
+	if set == Real && release == Demo {
+		packages = append(packages, prebuiltContainerd)
 	}
 	return packages
 }
@@ -45,7 +50,7 @@ func (b Binaries) usePrebuilt(ctx context.Context, p prebuilt, out io.Writer) {
 	if isCompiled && !p.isInstalled() {
 		return
 	}
-	prefix, err := CondaEnvironment(ctx, out, p.spec)
+	prefix, err := p.from.ensure(ctx, out, p.spec)
 	if err != nil {
 		fmt.Fprintf(out, "cannot install %s, compiling it instead: %v\n", p.spec, err)
 		return
@@ -54,7 +59,7 @@ func (b Binaries) usePrebuilt(ctx context.Context, p prebuilt, out io.Writer) {
 }
 
 func (p prebuilt) isInstalled() bool {
-	dir, err := environmentDir(p.spec)
+	dir, err := environmentDir(p.from.origin, p.spec)
 	if err != nil {
 		return false
 	}

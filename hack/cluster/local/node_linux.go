@@ -119,7 +119,7 @@ func (n *node) start(program string, args ...string) error {
 	n.say("starting %s", n.own(program))
 	spec := process.Spec{Name: n.own(program), Path: n.bin.Path(program), Args: args, Log: n.logOf(program), Start: n.view.Start}
 	if program == "containerd" {
-		spec.Env = []string{"PATH=" + n.bin.Dir + ":" + os.Getenv("PATH")} // for its shim
+		spec.Env = []string{"PATH=" + filepath.Dir(spec.Path) + ":" + os.Getenv("PATH")} // for its shim
 	}
 	_, err := n.group.Start(spec)
 	return err

@@ -11,9 +11,9 @@ import (
 )
 
 // containerdConfig disables plugins that some machines do not support, or that a cluster does not
-// need.
+// need. It has the format of containerd 1.6, which Debian 12 ships. Later versions convert it.
 func containerdConfig(bin build.Binaries, cni string) string {
-	return fmt.Sprintf(`version = 3
+	return fmt.Sprintf(`version = 2
 root = %q
 state = %q
 disabled_plugins = [
@@ -26,23 +26,20 @@ disabled_plugins = [
 [grpc]
   address = %q
 
-[plugins.'io.containerd.cri.v1.images']
-  snapshotter = "overlayfs"
-  [plugins.'io.containerd.cri.v1.images'.pinned_images]
-    sandbox = %q
-
-[plugins.'io.containerd.cri.v1.runtime']
+[plugins.'io.containerd.grpc.v1.cri']
+  sandbox_image = %q
   disable_apparmor = true
   # runc needs CAP_SYS_RESOURCE to set a lower score than its parent has.
   restrict_oom_score_adj = true
-  [plugins.'io.containerd.cri.v1.runtime'.cni]
-    bin_dirs = [%q]
+  [plugins.'io.containerd.grpc.v1.cri'.cni]
+    bin_dir = %q
     conf_dir = %q
-  [plugins.'io.containerd.cri.v1.runtime'.containerd]
+  [plugins.'io.containerd.grpc.v1.cri'.containerd]
+    snapshotter = "overlayfs"
     default_runtime_name = "runc"
-    [plugins.'io.containerd.cri.v1.runtime'.containerd.runtimes.runc]
+    [plugins.'io.containerd.grpc.v1.cri'.containerd.runtimes.runc]
       runtime_type = "io.containerd.runc.v2"
-      [plugins.'io.containerd.cri.v1.runtime'.containerd.runtimes.runc.options]
+      [plugins.'io.containerd.grpc.v1.cri'.containerd.runtimes.runc.options]
         BinaryName = %q
         SystemdCgroup = false
 `, filepath.Join(runDir, "work", "containerd"), filepath.Join(runDir, "containerd"), containerdSocket,
