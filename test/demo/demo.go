@@ -44,6 +44,7 @@ func (d *demo) run(t framework.T) {
 	d.releaseThirdVersion(t)
 	unhealthyAt := d.causeRollback(t)
 	traffic := stopClient()
+	d.showAuditList(t)
 	d.reportResult(t, traffic, unhealthyAt)
 }
 
@@ -57,7 +58,7 @@ func (d *demo) definePolicy(t framework.T) {
 }
 
 func (d *demo) releaseFirstVersion(t framework.T) {
-	d.printHeading(t, "A developer applies a frontend and its backend: they get no traffic before people approve them")
+	d.printHeading(t, "A developer applies a frontend, its backend and a database: none starts before people approve them")
 	digest := d.applyVersion(t, "v1")
 	d.showRelease(t)
 	d.approveWithKubectl(t, framework.QA, digest)
@@ -101,14 +102,13 @@ func (d *demo) releaseSecondVersion(t framework.T) {
 }
 
 func (d *demo) releaseThirdVersion(t framework.T) {
-	d.printHeading(t, "Version 3 changes after a vote: the vote no longer counts")
+	d.printHeading(t, "After a vote on version 3, the developer changes the database: that waits too, and the vote no longer counts")
 	digest := d.applyVersion(t, "v3")
 	d.approveWithKubectl(t, framework.QA, digest)
 
-	t.Logf("# %s with demoapp:v3 and a new environment variable", application)
-	const env = "        env:\n"
-	const banner = "        - {name: BANNER, value: sale}\n"
-	changed := d.apply(t, strings.Replace(readManifests(t, d.Cluster, application, "v3"), env, env+banner, 1))
+	d.Kubectl(t, framework.Developer, "set", "env", "statefulset/db", "-n", d.Namespace, "MAX_CONNECTIONS=200")
+	changed := d.awaitCandidate(t)
+	d.showDatabaseSetting(t, "")
 	d.showRelease(t, "-o", `jsonpath={range .status.votes[*]}{.key}: counted={.counted}, {.message}{"\n"}{end}`)
 	if len(changed.Votes) == 0 || changed.Votes[0].Counted {
 		t.Fatalf("want alice's approval to be listed but not counted after the change, got %+v", changed.Votes)
@@ -117,7 +117,18 @@ func (d *demo) releaseThirdVersion(t framework.T) {
 	d.approveWithKubectl(t, framework.QA, changed.Candidate.Digest)
 	d.approveWithKubectl(t, framework.Security, changed.Candidate.Digest)
 	d.AwaitActive(t, changed.Candidate.Digest)
+	d.Kubectl(t, framework.Developer, "rollout", "status", "statefulset/db", "-n", d.Namespace, "--timeout="+framework.Timeout.String())
+	d.showDatabaseSetting(t, "200")
 	d.showRelease(t)
+}
+
+// showDatabaseSetting prints the setting with which the database's Pod runs.
+func (d *demo) showDatabaseSetting(t framework.T, want string) {
+	const value = `jsonpath={.spec.containers[0].env[?(@.name=="MAX_CONNECTIONS")].value}`
+	if got := strings.TrimSpace(d.Kubectl(t, framework.Admin, "get", "pod", "db-0", "-n", d.Namespace, "-o", value)); got != want {
+		t.Fatalf("the database runs with MAX_CONNECTIONS=%q, want %q", got, want)
+	}
+	t.Logf("# The database runs with MAX_CONNECTIONS=%q", want)
 }
 
 func (d *demo) causeRollback(t framework.T) (unhealthyAt time.Time) {
@@ -133,14 +144,14 @@ func (d *demo) printHeading(t framework.T, title string) {
 	t.Logf("\n=== %s [%.0fs]", title, time.Since(d.started).Seconds())
 }
 
-// applyVersion applies a version of both workloads as the developer, and waits until it awaits approval.
+// applyVersion applies a version of the application as the developer, and waits until it awaits approval.
 func (d *demo) applyVersion(t framework.T, version string) (digest string) {
 	t.Logf("# %s with demoapp:%s", application, version)
-	return d.apply(t, readManifests(t, d.Cluster, application, version)).Candidate.Digest
+	d.KubectlApply(t, framework.Developer, readManifests(t, d.Cluster, application, version))
+	return d.awaitCandidate(t).Candidate.Digest
 }
 
-func (d *demo) apply(t framework.T, manifests string) v1alpha2.ReleaseStatus {
-	d.KubectlApply(t, framework.Developer, manifests)
+func (d *demo) awaitCandidate(t framework.T) v1alpha2.ReleaseStatus {
 	status := d.AwaitCandidateAfter(t, d.revisionNumber).Status
 	d.revisionNumber = status.Candidate.RevisionNumber
 	return status

@@ -1,12 +1,13 @@
 # Copyright The Countersign Authors.
 # SPDX-License-Identifier: Apache-2.0
 
-# The application of `make demo`: the frontend shop calls the backend api. Only the Release is specific to Countersign.
+# The application of `make demo`: the frontend shop calls the backend api, and db stands for their database.
+# Only the Release is specific to Countersign.
 apiVersion: countersign.dev/v1alpha2
 kind: Release
 metadata: {namespace: shop, name: shop}
 spec:
-  workloads: [{name: shop}, {name: api}]
+  workloads: [{name: shop}, {name: api}, {name: db, kind: StatefulSet}]
   services: [{name: shop}, {name: api}]
   revisionServices: true # each version of the frontend calls the backend of the same version
   observationSeconds: 20 # real applications need minutes
@@ -67,6 +68,27 @@ spec:
       containers:
       - name: app
         image: countersign.local/demoapp:v1
+        ports: [{name: http, containerPort: 8080}]
+        readinessProbe:
+          httpGet:
+            path: /readyz
+            port: http
+          periodSeconds: 1
+---
+apiVersion: apps/v1
+kind: StatefulSet
+metadata: {namespace: shop, name: db}
+spec:
+  replicas: 1
+  selector:
+    matchLabels: {app: db}
+  template:
+    metadata:
+      labels: {app: db}
+    spec:
+      containers:
+      - name: db
+        image: countersign.local/demoapp:v5 # the versions of the application do not change it
         ports: [{name: http, containerPort: 8080}]
         readinessProbe:
           httpGet:
