@@ -89,3 +89,6 @@ func ReleaseIsDueAt(creation time.Time, latency time.Duration) time.Time {
 
 // PruningSettlesAt returns the time until which a deployment tool can still prune the objects that a Release has stopped using.
 func PruningSettlesAt(unused time.Time) time.Time { return unused.Add(candidateDelay) }
+
+// DelayedJobEndsAt returns by when the operator has completed a Job whose first Pod has waited for the Release of a candidate.
+func DelayedJobEndsAt(cand *v1alpha2.CandidateStatus) time.Time { return cand.StartTime.Add(pause) }

@@ -14,6 +14,7 @@ import (
 
 	"github.com/countersign/countersign/api/v1alpha2"
 	"github.com/countersign/countersign/internal/approval/record"
+	"github.com/countersign/countersign/internal/rollout/apply"
 	"github.com/countersign/countersign/internal/rollout/world"
 	"github.com/countersign/countersign/internal/summary"
 	"github.com/countersign/countersign/internal/text/wording"
@@ -270,6 +271,7 @@ func (u *Planner) hooksOutsideApproval() (hooks []v1alpha2.UnmanagedWorkloadStat
 		entry := v1alpha2.UnmanagedWorkloadStatus{Kind: string(v1alpha2.JobKind), Name: stored.Job, State: v1alpha2.HookRan}
 		switch {
 		case isOlderThanSwitch:
+		case stored.Ran && isReferenced && u.mayEndWithoutPod(stored):
 		case stored.Ran && (isReferenced || concernsCandidate):
 			hooks = append(hooks, entry)
 		case concernsCandidate && (!stored.IsNamed || hook.IsImmediate(&u.in.Spec.Written, stored.Job)):
@@ -285,6 +287,20 @@ func (u *Planner) hooksOutsideApproval() (hooks []v1alpha2.UnmanagedWorkloadStat
 		}
 	}
 	return hooks
+}
+
+// mayEndWithoutPod is for a Job that a jobRef has just named. It is stored as one that may have run, until the operator has found that the
+// webhook has delayed its first Pod.
+func (u *Planner) mayEndWithoutPod(stored hook.Stored) bool {
+	if !stored.IsOrdinary || u.candidate.Status == nil {
+		return false
+	}
+	known := apply.DelayedJobEndsAt(u.candidate.Status)
+	if u.in.HasPassed(known) {
+		return false
+	}
+	u.out.WakeBy(known)
+	return true
 }
 
 // isOfApplication goes by the name if a hook has no mark. Charts begin their names with that of the Helm release.
