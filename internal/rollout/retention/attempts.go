@@ -6,6 +6,7 @@ package retention
 import (
 	"cmp"
 	"slices"
+	"sync"
 
 	"k8s.io/apimachinery/pkg/util/sets"
 
@@ -200,12 +201,13 @@ func (u *Planner) markRepeatedAttempts() {
 		return
 	}
 	cand := cmp.Or(revisionOf(u.candidate.Status), &v1alpha2.RevisionStatus{})
-	var images, fields []string
-	if content := u.in.ContentOf(cand); content != nil {
+	var images []string
+	content := u.in.ContentOf(cand)
+	if content != nil {
 		images = imagesOf(content)
-		fields = u.candidate.Baseline().ChangedFields(content)
 	}
-	changed := sets.New(fields...)
+	// This compares whole revisions, and a rollback would wait for it. There, the hash or an image usually decides.
+	changed := sync.OnceValue(func() sets.Set[string] { return sets.New(u.candidate.Baseline().ChangedFields(content)...) })
 	for i := range u.attempts {
 		attempt := &u.attempts[i]
 		attempt.RepeatedImage = ""
@@ -214,7 +216,10 @@ func (u *Planner) markRepeatedAttempts() {
 		}
 		// The revision hash does not cover the digest of a tag, which may have been pushed again with a fix.
 		isSameRevision := cand.RevisionHash != "" && attempt.RevisionHash == cand.RevisionHash && len(attempt.Images) == 0
-		attempt.Repeated = isSameRevision || attempt.RepeatedImage != "" || changed.HasAny(attempt.Fields...)
+		attempt.Repeated = isSameRevision || attempt.RepeatedImage != ""
+		if !attempt.Repeated && content != nil && len(attempt.Fields) > 0 {
+			attempt.Repeated = changed().HasAny(attempt.Fields...)
+		}
 		if attempt.Inherited && attempt.Repeated {
 			attempt.RevisionHash = cmp.Or(attempt.RevisionHash, cand.RevisionHash)
 		}
