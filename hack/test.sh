@@ -74,7 +74,7 @@ race)
   CGO_ENABLED=1 run race . -race -timeout=1h "${concurrent_packages[@]}" "$@"
   ;;
 fips) run fips . -exec='env GODEBUG=fips140=on' -timeout=30m ./... "$@" ;;
-integration) run_on_cluster integration test ./integration "$@" ;;
+integration) run_on_cluster integration test ./integration/... "$@" ;;
 demo)
   run_on_cluster cluster hack ./cluster/local "$@"
   run_on_cluster demo test ./demo "$@"

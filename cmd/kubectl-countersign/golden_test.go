@@ -34,7 +34,7 @@ import (
 )
 
 // The scenes in testdata are objects that a real operator left in an API server. To record
-// them again, run: go -C test test ./integration -run TestPlugin -args -record=DIRECTORY.
+// them again, run: go -C test test ./integration/clients -run TestPlugin -args -record=DIRECTORY.
 var update = flag.Bool("update", false, "update the golden files instead of comparing with them")
 
 // scene returns the objects of a recorded cluster, and an approval gate.

@@ -14,7 +14,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 )
 
-// The votes on several Releases have tests with two real API servers, in test/integration.
+// The votes on several Releases have tests with two real API servers, in test/integration/clients.
 
 func TestUnclearSelections(t *testing.T) {
 	for args, says := range map[string]string{

@@ -4,8 +4,8 @@
 // Package advice has the table of all messages that say what to run or set.
 //
 // TestEveryMessageHasARow compares the table with the source, and prints the line to add for a new message. TestAdvice in
-// test/integration follows each row of followed.yaml under the sample policies light and regulated. A message that no test follows
-// belongs in not-followed.yaml, under its reason.
+// test/integration/policies follows each row of followed.yaml under the sample policies light and regulated. A message that no test
+// follows belongs in not-followed.yaml, under its reason.
 package advice
 
 import (
