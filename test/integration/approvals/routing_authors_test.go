@@ -47,7 +47,7 @@ func TestTheWriterOfASelectorIsAnAuthor(t *testing.T) {
 			harness.SharedPool.Join(t)
 			s := harness.OpenWholeChart(t)
 			s.Ship(t, "v1", tc.active)
-			letDevelopersApprove(t, s.HelmShop.Shop, 1)
+			letDevelopersApprove(t, s.Shop, 1)
 			s.DeployChart(t, "v2", tc.candidate)
 			before := s.AwaitAuthors(t, "dev")
 			setSelector(t, s, "mallory", tc.service, tc.selector)
@@ -64,7 +64,7 @@ func TestARollbackThatUnlistsAServiceMakesAnAuthor(t *testing.T) {
 	s := harness.OpenWholeChart(t)
 	s.Ship(t, "v1", harness.WebOnly)
 	s.Ship(t, "v1", listsPay)
-	letDevelopersApprove(t, s.HelmShop.Shop, 1)
+	letDevelopersApprove(t, s.Shop, 1)
 	patchRelease := func(user, spec string) {
 		s.Kubectl(t, user, "-n", s.Namespace, "patch", "releases.countersign.dev", "shop", "--type=merge", "-p", `{"spec":`+spec+`}`)
 	}

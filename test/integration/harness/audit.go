@@ -14,7 +14,6 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 
 	"github.com/countersign/countersign/api/v1alpha2"
-	audited "github.com/countersign/countersign/internal/approval/record"
 	auditrecord "github.com/countersign/countersign/internal/approval/record"
 	"github.com/countersign/countersign/test/framework"
 )
@@ -47,7 +46,7 @@ func (s *Shop) AwaitRecord(t *testing.T, digest string) (found *auditrecord.Reco
 }
 
 // AuditRecords returns the records with a label, and the first word of each summary.
-func (s *Shop) AuditRecords(t *testing.T, selector string) (all []*audited.Record, words []string, err error) {
+func (s *Shop) AuditRecords(t *testing.T, selector string) (all []*auditrecord.Record, words []string, err error) {
 	list, err := s.Admin.Resource("auditrecords", "").List(framework.Context(), metav1.ListOptions{LabelSelector: selector})
 	if err != nil {
 		return nil, nil, err
@@ -57,8 +56,8 @@ func (s *Shop) AuditRecords(t *testing.T, selector string) (all []*audited.Recor
 		if err := runtime.DefaultUnstructuredConverter.FromUnstructured(item.Object, &stored); err != nil {
 			return nil, nil, err
 		}
-		line, _ := audited.Unpack(stored.Data)
-		r, err := audited.Parse(line)
+		line, _ := auditrecord.Unpack(stored.Data)
+		r, err := auditrecord.Parse(line)
 		if err != nil {
 			return nil, nil, err
 		}
@@ -68,7 +67,7 @@ func (s *Shop) AuditRecords(t *testing.T, selector string) (all []*audited.Recor
 }
 
 // AwaitRecorded waits until the records of the shop have these summaries, and returns them.
-func (s *Shop) AwaitRecorded(t *testing.T, want string) (all []*audited.Record) {
+func (s *Shop) AwaitRecorded(t *testing.T, want string) (all []*auditrecord.Record) {
 	t.Helper()
 	framework.Eventually(t, "the records are "+want, func() error {
 		var got []string

@@ -56,7 +56,7 @@ func TestReleasesContinueAfterACompromisedKey(t *testing.T) {
 	s.Ship(t, "v1", harness.WebOnly)
 	s.DeployChart(t, "v2", harness.WebOnly)
 	digest := s.AwaitGate(t).Digest
-	rotate(t, s.HelmShop.Shop, digest, signingkey.Compromised)
+	rotate(t, s.Shop, digest, signingkey.Compromised)
 
 	s.Await(t, "the author of the waiting change is unknown", func(r *v1alpha2.Release) bool { return r.Status.Approvals == "0/3" })
 	for _, approver := range []string{"alice", "bob", "carol"} {

@@ -350,7 +350,7 @@ func TestFreeingANodePortWaitsForThePromotion(t *testing.T) {
 			upgrade("v1", "NodePort")
 			s.AwaitActive(t, s.VoteAtGate(t))
 			first := s.AwaitStable(t).Status.Active.Digest
-			open := exposureOf(t, s.HelmShop.Shop, harness.ShopName)
+			open := exposureOf(t, s.Shop, harness.ShopName)
 
 			t.Log("the change alone is a candidate, and can be withdrawn")
 			upgrade("v1", "ClusterIP", "keeps its type NodePort")
@@ -364,11 +364,11 @@ func TestFreeingANodePortWaitsForThePromotion(t *testing.T) {
 			upgrade("v2", "ClusterIP")
 			s.AwaitGate(t)
 			harness.NewPlugin(t, s.Shop).Says(t, "bob", true, harness.Words("diff shop"), "Frees a node port of Service shop", "ClusterIP")
-			if got := exposureOf(t, s.HelmShop.Shop, harness.ShopName); got != open {
+			if got := exposureOf(t, s.Shop, harness.ShopName); got != open {
 				t.Errorf("before the approval, the Service is %s instead of %s", got, open)
 			}
 			s.AwaitActive(t, s.VoteAtGate(t))
-			awaitExposure(t, s.HelmShop.Shop, harness.ShopName, "ClusterIP 0")
+			awaitExposure(t, s.Shop, harness.ShopName, "ClusterIP 0")
 			if cand := s.AwaitStable(t).Status.Candidate; cand != nil {
 				t.Errorf("the change has caused another candidate: %+v", cand)
 			}
@@ -376,7 +376,7 @@ func TestFreeingANodePortWaitsForThePromotion(t *testing.T) {
 			t.Log("a rollback leaves the type alone")
 			s.RollBack(t)
 			s.AwaitActive(t, first)
-			awaitExposure(t, s.HelmShop.Shop, harness.ShopName, "ClusterIP 0")
+			awaitExposure(t, s.Shop, harness.ShopName, "ClusterIP 0")
 		})
 	}
 }
