@@ -30,6 +30,7 @@ func TestArchivesOfVersion1StayValid(t *testing.T) {
 		"v0.3.0":      {"sha256:89c94564843c7c26c6ced8f8f337289996772f0ceb1bdd779ee8667554abf10e", "Verified 10 records (1 to 10), anchored at record 10."},
 		"v0.4.0":      {"sha256:6d9e1897d1784467805f13baf6d7aaefe395a78fc6b06abe7bc09522c92406b4", "Verified 10 records (1 to 10), anchored at record 10."},
 		"v0.5.0":      {"sha256:758020c09a910a4835c29d83d65a2499d5b8bc2cdebac7f50ebc7752e37c661b", "Verified 10 records (1 to 10), anchored at record 10."},
+		"v0.6.0":      {"sha256:1fd369c56a1d050ff0d4ec5d5d8c0d415c14c3c2bbdb3432ffe005a1a94964dc", "Verified 18 records (1 to 18), anchored at record 18."},
 	} {
 		if got := verdict(t, os.DirFS("testdata/"+dir), c.head); got != c.want {
 			t.Errorf("%s: %s", dir, got)
