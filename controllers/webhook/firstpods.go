@@ -16,6 +16,7 @@ import (
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/utils/lru"
 	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/webhook/admission"
@@ -103,7 +104,7 @@ func (w *Webhook) whyApplyMayGoOn(ctx context.Context, workload client.Object, l
 	switch {
 	case application.Of(workload) == "" || !w.Now().Before(apply.ReleaseIsDueAt(creation, latency)):
 		return "", nil
-	case w.Now().Before(apply.WorkloadSettlesAt(creation, latency)):
+	case w.Now().Before(apply.WorkloadSettlesAt(creation, slowestReadOf(workload, latency))):
 		return "waits for a Release of the same apply to name it", nil
 	}
 	for rel, err := range releaseMetadataIn(ctx, w.Live, workload.GetNamespace()) {
@@ -115,6 +116,18 @@ func (w *Webhook) whyApplyMayGoOn(ctx context.Context, workload client.Object, l
 		}
 	}
 	return "", nil
+}
+
+// slowestReads has the longest read of each waiting workload, by its UID. An overloaded API server still responds quickly to some
+// requests, so one of the many retries of a controller would end the wait early.
+var slowestReads = lru.New(1024)
+
+func slowestReadOf(workload client.Object, latency time.Duration) time.Duration {
+	if earlier, isKnown := slowestReads.Get(workload.GetUID()); isKnown {
+		latency = max(latency, earlier.(time.Duration))
+	}
+	slowestReads.Add(workload.GetUID(), latency)
+	return latency
 }
 
 // wasAppliedAfter reports whether a tool that has written a workload has changed a Release since the creation of that workload.

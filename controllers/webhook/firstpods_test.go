@@ -10,6 +10,7 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	batchv1 "k8s.io/api/batch/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/client/fake"
 	"sigs.k8s.io/controller-runtime/pkg/webhook/admission"
@@ -48,6 +49,7 @@ func TestANewWorkloadWaitsForTheReleaseOfASlowApply(t *testing.T) {
 			rel.ManagedFields = []metav1.ManagedFieldsEntry{writeBy(c.writer, creation.Add(c.writtenAfter))}
 			workload.SetNamespace(rel.Namespace)
 			workload.SetName("mail")
+			workload.SetUID(types.UID(name + kind))
 			workload.SetAnnotations(map[string]string{application.HelmAnnotation: "shop"})
 			workload.SetCreationTimestamp(metav1.NewTime(creation))
 			workload.SetManagedFields([]metav1.ManagedFieldsEntry{writeBy("helm", creation)})
@@ -58,6 +60,24 @@ func TestANewWorkloadWaitsForTheReleaseOfASlowApply(t *testing.T) {
 			req.Object.Raw = []byte(`{"metadata":{"ownerReferences":[{"kind":"` + kind + `","name":"mail","controller":true}]}}`)
 			if response := w.handleFirstPods(t.Context(), req); response.Allowed != c.wantAllowed {
 				t.Errorf("%s: the first child of a %s gets %+v", name, kind, response.Result)
+			}
+		}
+	}
+}
+
+// On a first installation, only the speed of the API server shows that the Release may be late.
+func TestOneQuickReadDoesNotEndTheWaitOnASlowCluster(t *testing.T) {
+	for uid, c := range map[types.UID]struct {
+		firstRead time.Duration
+		wantWait  bool
+	}{"slow": {500 * time.Millisecond, true}, "quick": {time.Millisecond, false}} {
+		workload := &appsv1.Deployment{
+			Namespace: "shop", UID: uid, CreationTimestamp: metav1.NewTime(noon().Add(-15 * time.Second)),
+			Annotations: map[string]string{application.HelmAnnotation: "shop"},
+		}
+		for _, latency := range []time.Duration{c.firstRead, time.Millisecond} {
+			if why, err := webhook(t).whyApplyMayGoOn(t.Context(), workload, latency); err != nil || (why != "") != c.wantWait {
+				t.Errorf("on a %s cluster, a read of %s gives %q, %v", uid, latency, why, err)
 			}
 		}
 	}

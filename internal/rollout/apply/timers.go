@@ -78,7 +78,7 @@ const (
 // WorkloadSettlesAt returns until when a new workload or Job starts no Pod, because a Release of the same apply may name it.
 // latency is how long a request to the API server currently takes.
 func WorkloadSettlesAt(creation time.Time, latency time.Duration) time.Time {
-	return creation.Add(firstPodsDelay + min(requestsPerApply*latency, maxSlowApply))
+	return creation.Add(firstPodsDelay + min(requestsPerApply*latency, maxSlowApply-firstPodsDelay))
 }
 
 // ReleaseIsDueAt replaces WorkloadSettlesAt if the application has a Release that the tool has yet to write. A large chart or a distant
