@@ -149,11 +149,15 @@ const (
 // mayLackConfig reports whether the status may not have the ConfigMaps and Secrets of the apply that has ended at a time.
 func (f *followedRevision) mayLackConfig(ctx context.Context, st *v1alpha2.ReleaseStatus, endOfApply time.Time) bool {
 	usesConfig := (st.Active != nil && len(st.Active.Config) > 0) || (st.Candidate != nil && len(st.Candidate.Config) > 0)
+	stalled := meta.FindStatusCondition(st.Conditions, v1alpha2.ConditionStalled)
+	missesObject := stalled != nil && stalled.Reason == v1alpha2.ReasonObjectMissing // the last write of the apply may have created it
 	switch waited := time.Since(endOfApply); {
-	case !usesConfig || f.hash != "" || waited >= maxConfigDelay:
+	case f.hash != "" || waited >= maxConfigDelay:
 		return false
 	case waited < configDelay:
-		return true
+		return usesConfig || missesObject
+	case !usesConfig:
+		return false
 	case st.Candidate != nil:
 		return f.session.ConfigDiffers(ctx, st.Candidate.Config)
 	}
