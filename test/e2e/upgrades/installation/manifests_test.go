@@ -6,6 +6,7 @@ package installation
 import (
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -44,19 +45,15 @@ func (n newcomer) kubectl(t *testing.T, args ...string) string {
 	return n.Exec(t, command)
 }
 
-func TestInstallationWithKubectl(t *testing.T) {
+func startNewcomer(t *testing.T, cluster string) newcomer {
 	framework.RequireRoot(t)
-	n := newcomer{Cluster: framework.StartCluster(t, framework.ClusterOptions{Name: "manifests"}), home: t.TempDir()}
+	n := newcomer{Cluster: framework.StartCluster(t, framework.ClusterOptions{Name: cluster}), home: t.TempDir()}
 	n.Exec(t, framework.Command{Path: "go", Args: []string{"install", "./cmd/kubectl-countersign"}, Env: []string{"GOBIN=" + n.home}})
-	n.Exec(t, framework.Command{Path: "go", Args: []string{"-C", "hack/gen/chart", "run", ".", "-manifests", n.home}})
-	n.LoadOperatorImage(t, framework.HelmOptions{})
-	expectPreflight(t, n)
+	return n
+}
 
-	n.kubectl(t, "apply", "-f", "crds.yaml", "-f", "install.yaml")
-	n.AwaitInstallation(t)
-	if policies := n.kubectl(t, "get", "approvalpolicies", "-o", "name"); strings.Contains(policies, "/") {
-		t.Errorf("the installation has the policies %s", policies)
-	}
+// approveAndRollBack releases two versions, and rolls the second one back.
+func (n newcomer) approveAndRollBack(t *testing.T) *framework.App {
 	app := newSampleApp(t, n.Cluster)
 	app.Promote(t, "v1")
 	app.AwaitStable(t)
@@ -67,6 +64,32 @@ func TestInstallationWithKubectl(t *testing.T) {
 	app.AwaitActive(t, digest)
 	n.plugin(t, framework.Developer, "rollback", app.Name, "-n", app.Namespace, "--yes")
 	app.AwaitRolledBack(t)
+	return app
+}
+
+func TestInstallationWithThePackagedChart(t *testing.T) {
+	n := startNewcomer(t, "packaged")
+	chart, imageArchive := framework.Package(t, framework.Root(t), framework.ImageRepository+":"+currentTag)
+	n.LoadImage(t, imageArchive)
+	install := []string{"install", "countersign", chart, "--set", "image.tag=" + currentTag, "--create-namespace"}
+	install = slices.Concat(install, helmWait, []string{"--namespace", framework.SystemNamespace})
+	n.Exec(t, framework.Command{Path: framework.HelmBinary(t), Args: install, Dir: n.home})
+	n.AwaitInstallation(t)
+	n.approveAndRollBack(t)
+}
+
+func TestInstallationWithKubectl(t *testing.T) {
+	n := startNewcomer(t, "manifests")
+	n.Exec(t, framework.Command{Path: "go", Args: []string{"-C", "hack/gen/chart", "run", ".", "-manifests", n.home}})
+	n.LoadOperatorImage(t, framework.HelmOptions{})
+	expectPreflight(t, n)
+
+	n.kubectl(t, "apply", "-f", "crds.yaml", "-f", "install.yaml")
+	n.AwaitInstallation(t)
+	if policies := n.kubectl(t, "get", "approvalpolicies", "-o", "name"); strings.Contains(policies, "/") {
+		t.Errorf("the installation has the policies %s", policies)
+	}
+	app := n.approveAndRollBack(t)
 
 	records := n.kubectl(t, "get", "auditrecords", "-o", "name")
 	configKey := []string{"get", "secret", "countersign-config-key", "-n", framework.SystemNamespace, "-o", "jsonpath={.metadata.uid}"}
