@@ -347,7 +347,9 @@ func (o *oracle) automatic(actor string, a *v1alpha2.ActiveStatus, sw *v1alpha2.
 	h, known := o.healthOf(image), o.elapsed-o.sinceDecision(actor)-notice
 	checked := len(a.PostPromotion)+len(sw.To.PostPromotion) > 0 && o.blindAt < known && !o.sim.blindBy(networkCut) // a cut can begin in this step
 	targetFails := h.fault != 0 && h.since < known && checked && h.fault != world.Refused
-	if targetFails && !o.mayRollBackToFailing(a, h) {
+	restoresDatabase := o.databaseIn(sw.To.Digest) != nil && o.databaseContent(sw.To.Digest) != o.databaseContent(a.Digest)
+	repairsDatabase := restoresDatabase && o.databaseFailed(a.Digest) && !slices.ContainsFunc(o.sim.members(), isUp)
+	if targetFails && !repairsDatabase && !o.mayRollBackToFailing(a, h) {
 		o.sim.violate("I11", "epoch %d rolls back to %s, which has had fault %d for %s", sw.Epoch, image, h.fault, o.elapsed-h.since)
 	}
 	d := o.sim.deployment(a.Color)
@@ -355,7 +357,6 @@ func (o *oracle) automatic(actor string, a *v1alpha2.ActiveStatus, sw *v1alpha2.
 		return
 	}
 	target := o.offered[sw.To.Digest]
-	restoresDatabase := o.databaseIn(sw.To.Digest) != nil && o.databaseContent(sw.To.Digest) != o.databaseContent(a.Digest)
 	restoresBackend := restoresDatabase || slices.ContainsFunc(sw.To.Services, func(service v1alpha2.RoutedService) bool {
 		backend := target.backendOf(service.Name)
 		return backend != "" && (target.blueGreen[backend] == "" || o.readyPods(backend, sw.To.Color) > 0)
