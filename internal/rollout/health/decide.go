@@ -71,6 +71,13 @@ func TrackPrevious(in *world.World, record v1alpha2.HealthRecord, previous Asses
 // as the Action is not Continue. status.Health comes from TrackPrevious.
 func Decide(in *world.World, status *v1alpha2.ActiveStatus, active, previous Assessment) Verdict {
 	v := Verdict{Record: status.Health}
+	cause := world.Find(active.Failures, func(failure *Failure) bool { return failure.BreaksPrevious })
+	if cause != nil && !status.Irreversible { // The previous revision cannot recover first, so its health says nothing.
+		v.Action = RollBack
+		v.Failure = *cause
+		v.UnreadyTime = cmp.Or(status.UnreadyTime, in.EndOfReading())
+		return v
+	}
 	charged := v.excuseSharedFailures(in, active.Failures)
 	confirmed := v.accumulate(in, status, charged)
 	if confirmed == nil && len(charged) == len(active.Failures) {

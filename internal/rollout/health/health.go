@@ -81,6 +81,8 @@ type Failure struct {
 	Extent Extent
 	// IsInBothRevisions is true if a rollback would keep the failing Pods.
 	IsInBothRevisions bool
+	// BreaksPrevious is true if the failure explains that of the previous revision, which only a rollback can then end.
+	BreaksPrevious bool
 	// Time is when the symptom was last produced: now, or when a container exited, or when a Job started.
 	Time time.Time
 	// Lag is how long the symptom can trail its cause, such as three periods of a probe. It includes Range, the range of a query.

@@ -159,6 +159,8 @@ func TestPolicy(t *testing.T) {
 	isStatefulSet := workload(func(w *Workload) { w.StatefulSet, w.Replicas = &world.StatefulSet{}, 2 })
 	noPreviousPods := func(m *moment, _ *Revision) { m.previous = Revision{} }
 	outage := ofPrevious(answersWrongly(10, 55))
+	lastingOutage := ofPrevious(answersWrongly(10, forever))
+	isChangedDatabase := workload(func(w *Workload) { w.HasReplacedPrevious = true })
 	freshProbeUntil12 := ofPrevious(func(m *moment, r *Revision) {
 		if m.second < 12 {
 			r.Checks = append(r.Checks, Check{IsFresh: true, Result: world.CheckResult{State: v1alpha2.CheckRunning}})
@@ -205,6 +207,12 @@ func TestPolicy(t *testing.T) {
 		}},
 		{"f: an unchanged worker", "uncertain rollback at 130", []event{
 			probeFails(2, 10, forever), workload(func(w *Workload) { w.IsInBothRevisions = true }),
+		}},
+		{"f: a changed database crashes", "rollback at 15", []event{lastingOutage, isChangedDatabase, exits(2, "app", 1, forever, 15)}},
+		{"f: it crashes after a slow pull", "rollback at 100", []event{lastingOutage, isChangedDatabase, exits(2, "app", 1, forever, 100)}},
+		{"f: it only fails its probe", "uncertain rollback at 135", []event{lastingOutage, isChangedDatabase, probeFails(2, 15, forever)}},
+		{"g: it has upgraded its data", "stays, unobserved 585", []event{
+			lastingOutage, isChangedDatabase, exits(2, "app", 1, forever, 15), func(m *moment, _ *Revision) { m.status.Irreversible = true },
 		}},
 		{"g: irreversible", "stays, unobserved 590", []event{
 			probeFails(2, 10, forever), func(m *moment, _ *Revision) { m.status.Irreversible = true },

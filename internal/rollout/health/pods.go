@@ -34,6 +34,9 @@ type Workload struct {
 	AwaitsContent bool
 	// IsInBothRevisions is true for an in-place workload that the promotion has not changed.
 	IsInBothRevisions bool
+	// HasReplacedPrevious is true for a changed in-place workload whose Pods stop before the new ones start, such as a database.
+	// The previous revision then depends on the new Pods too.
+	HasReplacedPrevious bool
 	// IsExcused is true if it failed before the promotion, or waits for adopted Pods to terminate. Its failures count as Unknown.
 	IsExcused bool
 }
@@ -74,6 +77,8 @@ func (a *assessor) addWorkload(w Workload) {
 	case failure != nil && !w.IsExcused:
 		failure.Slot = w.Slot
 		failure.IsInBothRevisions = w.IsInBothRevisions
+		cannotRun := failure.Fault == nil || failure.Fault.Exits > 0 // A failed probe can also come from a dependency.
+		failure.BreaksPrevious = w.HasReplacedPrevious && failure.Extent == Total && cannotRun
 		failure.Lag = probeLag(w.Instance)
 		a.Failures = append(a.Failures, *failure)
 	case failure != nil || !hasWorkingNewPod || isUpdating:

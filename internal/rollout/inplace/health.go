@@ -54,6 +54,9 @@ func (s *Workloads) WithUpdateState(subject health.Workload) health.Workload {
 	subject.AwaitsContent = !s.HasActiveContent(subject.Slot)
 	subject.IsExcused = workload == nil || statusOf(s.Status, subject.Slot).FailedBefore || s.awaitsOldPods(workload)
 	subject.IsInBothRevisions = workload != nil && !s.rollbackWouldChange(workload)
+	wasInPrevious := s.previousContent.Workload(subject.Slot.Workload) != nil
+	isChanged := workload != nil && wasInPrevious && !subject.IsInBothRevisions && !subject.AwaitsContent
+	subject.HasReplacedPrevious = isChanged && (workload.Kind == v1alpha2.StatefulSetKind || (subject.HasService && workload.UsesRecreate()))
 	return subject
 }
 
