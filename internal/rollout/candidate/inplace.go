@@ -215,7 +215,7 @@ func (c *Candidate) adviceOnHeldWork() string {
 			held = append(held, "the new workload "+workload.Name)
 		}
 	}
-	if next := c.nextJob(); next != nil && len(c.in.Config.Live) > 0 {
+	if next := c.nextJob(); next != nil { // It can be a migration, or create a live Secret.
 		held = append(held, "pre-promotion Job "+next.Name)
 	}
 	if len(held) == 0 {
