@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/labels"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -138,7 +139,8 @@ func (o *oracle) startsNewWorker(r record, content string) bool {
 	rel := cmp.Or(by.run.wrote, by.run.read)
 	digest := onOffer(rel)
 	isNew := o.everOffered[activeIn(rel)].parts[r.key] == "" && o.everOffered[digest].parts[r.key] == content
-	if !o.isBackendIn(digest, r.key) || !isNew || rel.Status.Switch.IsPatchingServices() {
+	isBackend := o.isBackendIn(digest, r.key) || o.sim.isBehindServiceOfTeam(r.after)
+	if !isBackend || !isNew || rel.Status.Switch.IsPatchingServices() {
 		return false
 	}
 	if why := o.closedFor(by, digest); why != "" {
@@ -152,6 +154,14 @@ func (o *oracle) startsNewWorker(r record, content string) bool {
 	o.startable[digest] = true
 	o.sim.seen.add("new workers started before their promotion")
 	return true
+}
+
+// isBehindServiceOfTeam reports whether a Service that belongs to no Release selects the Pods of a Deployment.
+func (s *sim) isBehindServiceOfTeam(object client.Object) bool {
+	d, isDeployment := object.(*appsv1.Deployment)
+	return isDeployment && slices.ContainsFunc(live[*corev1.Service](s, kindService, nil), func(svc *corev1.Service) bool {
+		return !isOurs(svc) && len(svc.Spec.Selector) > 0 && matches(svc.Spec.Selector, d.Spec.Template.Labels)
+	})
 }
 
 // runsForCandidate reports whether a worker has started for the present candidate, which is still approved and has not failed.
