@@ -174,6 +174,29 @@ func TestAServiceThatIsListedAgainHoldsNoColor(t *testing.T) {
 	}
 }
 
+func TestAnEmptyDeploymentOfAnInPlaceWorkloadHoldsNoColor(t *testing.T) {
+	for name, c := range map[string]struct {
+		workload string
+		replicas int32
+		want     bool
+	}{
+		"it is empty":         {"api", 0, false},
+		"it wants Pods":       {"api", 1, true},
+		"it can be scaled up": {"web", 0, true},
+	} {
+		w := worldWithAPI()
+		w.Release.Status.Active = nil
+		selector := map[string]string{"app": c.workload}
+		w.Services = []Service{{Name: "api", Exists: true, Selector: selector}}
+		slot := v1alpha2.Slot{Kind: v1alpha2.Deployment, Workload: c.workload, Color: v1alpha2.Blue}
+		w.Instances = []Instance{{Slot: slot, Exists: true, Replicas: c.replicas}}
+		w.Instances[0].Template.Labels = selector
+		if got := w.ColorIsInUse(v1alpha2.Blue); got != c.want {
+			t.Errorf("%s: the color is in use: %t", name, got)
+		}
+	}
+}
+
 func TestAServiceThatOutlivesItsWorkloadWaitsForIt(t *testing.T) {
 	w := worldWithAPI()
 	w.Services = []Service{{Name: "kept", Exists: true, Workload: "api"}}
