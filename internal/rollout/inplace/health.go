@@ -55,8 +55,10 @@ func (s *Workloads) WithUpdateState(subject health.Workload) health.Workload {
 	subject.IsExcused = workload == nil || statusOf(s.Status, subject.Slot).FailedBefore || s.awaitsOldPods(workload)
 	subject.IsInBothRevisions = workload != nil && !s.rollbackWouldChange(workload)
 	wasInPrevious := s.previousContent.Workload(subject.Slot.Workload) != nil
-	isChanged := workload != nil && wasInPrevious && !subject.IsInBothRevisions && !subject.AwaitsContent
-	subject.HasReplacedPrevious = isChanged && (workload.Kind == v1alpha2.StatefulSetKind || (subject.HasService && workload.UsesRecreate()))
+	isChanged := workload != nil && wasInPrevious && !subject.IsInBothRevisions
+	if isChanged && !subject.AwaitsContent {
+		subject.HasReplacedPrevious = workload.Kind == v1alpha2.StatefulSetKind || (subject.HasService && workload.UsesRecreate())
+	}
 	return subject
 }
 
