@@ -222,7 +222,9 @@ func (w *World) ServiceReaches(svc *Service, c v1alpha2.Color) bool {
 		return false
 	}
 	selectsColor := svc.Color == c && !w.hasOutdatedSelector(svc)
-	mayGetTraffic := func(deployment *Instance) bool { return svc.matchesPodsOf(deployment) && !w.isLeftByCandidate(deployment) }
+	mayGetTraffic := func(deployment *Instance) bool {
+		return svc.matchesPodsOf(deployment) && !w.isLeftByCandidate(deployment)
+	}
 	return selectsColor || svc.Endpoints.Of(c) > 0 || w.InColors(c).Any(mayGetTraffic)
 }
 
