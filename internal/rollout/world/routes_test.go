@@ -181,6 +181,7 @@ func TestAnEmptyDeploymentOfAnInPlaceWorkloadHoldsNoColor(t *testing.T) {
 		want     bool
 	}{
 		"it is empty":         {"api", 0, false},
+		"it was renamed":      {"backend", 0, false},
 		"it wants Pods":       {"api", 1, true},
 		"it can be scaled up": {"web", 0, true},
 	} {

@@ -229,11 +229,12 @@ func (w *World) ServiceReaches(svc *Service, c v1alpha2.Color) bool {
 }
 
 // isLeftByCandidate reports whether a Deployment of a color can only be deleted, because it is empty and no revision has its workload in a
-// color. Before the first promotion, the Service of a workload that has become in-place keeps the team's selector, which matches it.
+// color. Before the first promotion, the Service of an in-place workload keeps the team's selector, which can match it.
 func (w *World) isLeftByCandidate(deployment *Instance) bool {
 	isEmpty := deployment.Replicas == 0 && len(deployment.Pods) == 0
 	workload := w.Spec.Workload(deployment.Slot.Workload)
-	return w.Release.Status.Active == nil && isEmpty && workload != nil && workload.Strategy == v1alpha2.InPlace
+	hasColors := workload != nil && workload.Strategy == v1alpha2.BlueGreen
+	return w.Release.Status.Active == nil && isEmpty && !hasColors
 }
 
 // isLeftToTheTeam reports whether the operator never writes the selector of a Service, because its optional workload is absent.
