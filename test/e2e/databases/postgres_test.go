@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"net/http"
 	"slices"
+	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -51,6 +52,28 @@ func TestPostgreSQL(t *testing.T) {
 		l.awaitUnmanagedPodsAllowed(t)
 		l.leaveAndUpgrade(t)
 	})
+}
+
+// The previous frontend uses the same database, so its check fails too, and it cannot recover before the rollback.
+func TestADatabaseThatCannotStartIsRolledBackImmediately(t *testing.T) {
+	framework.RequireRoot(t)
+	t.Parallel()
+	l := installLedger(t, "team-setting")
+	l.onboard(t, "countersign=true,checkedRoute=/server,observationSeconds=30")
+
+	l.step(t, "ship a setting that PostgreSQL rejects")
+	l.propose(t, "workMem=lots")
+	l.approve(t)
+	approved := time.Now()
+	if cause := l.AwaitRolledBack(t).Status.Switch.Message; !strings.Contains(cause, "postgres-0") || strings.Contains(cause, "uncertain") {
+		t.Errorf("the cause of the rollback is %q, want only the database", cause)
+	}
+	t.Logf("the rollback came %s after the approval", time.Since(approved).Round(time.Second))
+
+	l.checkedStarts["postgres-0"] += len(slices.DeleteFunc(l.newStarts(t, "postgres-0"), func(start string) bool {
+		return !strings.Contains(start, "lots")
+	}))
+	l.expectServer(t, "v1 4MB pgdata")
 }
 
 // ledger is the chart testdata/ledger with its client.

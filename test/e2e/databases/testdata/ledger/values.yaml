@@ -10,3 +10,5 @@ countersign: false
 observationSeconds: 5
 # checkTemplate is the CheckTemplate that a policy requires.
 checkTemplate: ""
+# checkedRoute is a route of the frontend that the observation checks.
+checkedRoute: ""

@@ -17,4 +17,8 @@ spec:
     prePromotion: [{name: healthy, templateRef: {name: {{ . | quote }} }}]
     postPromotion: [{name: healthy, templateRef: {name: {{ . | quote }} }}]
   {{- end }}
+  {{- with .Values.checkedRoute }}
+  checks:
+    postPromotion: [{name: route, http: {path: {{ . | quote }}, port: http}, periodSeconds: 1}]
+  {{- end }}
 {{- end }}
