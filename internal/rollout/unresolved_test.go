@@ -54,6 +54,19 @@ func (w *model) wantsPromotedWorker(image string) {
 	}
 }
 
+func TestAFullQuotaIsNamedBeforeTheTagThatItLeavesUnresolved(t *testing.T) {
+	w := withTaggedWorker(t, func(job *world.Job, _ corev1.PodSpec) { job.CannotCreatePod = true })
+	w.colors[green].quota = "exceeded quota: team"
+	w.approve("bob")
+	w.pass(time.Minute)
+	w.wantsWaiting("the candidate's Pods: Kubernetes cannot create its Pods: exceeded quota: team")
+	w.wantsTraffic(blue)
+
+	w.colors[green].quota = ""
+	w.pass(time.Minute)
+	w.wantsBlockedByTag()
+}
+
 func TestAnUnresolvedTagBlocksTheCandidate(t *testing.T) {
 	for name, fails := range map[string]func(*world.Job, corev1.PodSpec){
 		"sec/88 the Pod is deleted": losesItsPod,

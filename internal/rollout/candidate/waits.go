@@ -142,7 +142,7 @@ func (c *Candidate) waitForPreparation() *effect.Wait {
 		wait, _ := c.WaitForDecision()
 		return wait
 	case c.HasUnresolvedTag() && !c.permit.BypassesVotes:
-		return c.waitForUnresolvedTag()
+		return cmp.Or(c.waitForTroubledPods(), c.waitForUnresolvedTag())
 	case !c.in.CopiesAreUsable(cand.Config):
 		return effect.WaitFor("the ConfigMap and Secret snapshots").Briefly()
 	case c.in.StoredRevision(cand.Digest) == nil:
@@ -201,6 +201,15 @@ func (c *Candidate) waitForPods() *effect.Wait {
 	}
 	wait.Problem += c.in.TroubleOrInitSuffix(cand.Color)
 	return wait
+}
+
+// waitForTroubledPods is nil unless Kubernetes reports a problem of the candidate's Pods. The same problem, such as a full quota,
+// usually stops the Job for an image tag too, and a digest in the manifest would not solve it.
+func (c *Candidate) waitForTroubledPods() *effect.Wait {
+	if !c.in.HasColors() || c.WaitsForApprovalToStart() || c.in.TroubleSuffix(c.Status.Color) == "" {
+		return nil
+	}
+	return c.waitForPods()
 }
 
 func (c *Candidate) waitForChecks() *effect.Wait {
