@@ -59,6 +59,17 @@ func (p *plugin) confirmMove(ctx context.Context, s *session.Session, rel *v1alp
 	return p.confirmTraffic(question, describeMove(rel, move.From, move.To))
 }
 
+// warnOfRestarts names the databases that a move restarts, unless confirmMove has done so. It follows the request, so that
+// no rollback waits for its reads.
+func (p *plugin) warnOfRestarts(ctx context.Context, s *session.Session, rel *v1alpha2.Release, to view.Destination) {
+	if p.asksAboutTraffic() {
+		return
+	}
+	for _, warning := range s.ReadRestarts(ctx, rel, to) {
+		_, _ = fmt.Fprintln(p.ErrOut, "Warning:", wording.OneLine(warning))
+	}
+}
+
 // confirmRemovalOfBlocker is for a command that can end the last wait of a candidate, such as resume. It does not ask if the
 // candidate still needs an approval, because the approver then gets that question.
 func (p *plugin) confirmRemovalOfBlocker(ctx context.Context, s *session.Session, rel *v1alpha2.Release) error {

@@ -48,7 +48,12 @@ func (p *plugin) rollbackCommand() *cobra.Command {
 		if left := summary.DescribeWhatRollbackLeaves(rel.Status.UnmanagedWorkloads, rel.Status.Active.Digest); left != "" {
 			confirmation += " " + left + "."
 		}
-		return p.sendRequest(ctx, s, rel, v1alpha2.RollbackAnnotation, session.WithReason(request, o.batch.Comment), confirmation)
+		request = session.WithReason(request, o.batch.Comment)
+		if err := p.sendRequest(ctx, s, rel, v1alpha2.RollbackAnnotation, request, confirmation); err != nil {
+			return err
+		}
+		p.warnOfRestarts(ctx, s, rel, view.ToPrevious)
+		return nil
 	}
 	cmd := p.newReleaseCommand("rollback", "Roll back to the previous version (needs no approval)", withRelease(rollBack))
 	cmd.Aliases = []string{"undo"} // as in kubectl rollout undo
@@ -81,7 +86,11 @@ func (p *plugin) reinstate(ctx context.Context, s *session.Session, rel *v1alpha
 		return err
 	}
 	confirmation := fmt.Sprintf("Requested to reinstate %s. It gets the traffic again when its checks have passed.", version)
-	return p.sendRequest(ctx, s, rel, v1alpha2.ReinstateAnnotation, rel.Status.RolledBack.Digest, confirmation)
+	if err := p.sendRequest(ctx, s, rel, v1alpha2.ReinstateAnnotation, rel.Status.RolledBack.Digest, confirmation); err != nil {
+		return err
+	}
+	p.warnOfRestarts(ctx, s, rel, view.ToRolledBack)
+	return nil
 }
 
 func (p *plugin) endObservationCommand() *cobra.Command {

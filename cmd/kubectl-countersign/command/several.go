@@ -112,6 +112,9 @@ func (p *plugin) runBatch(cmd *cobra.Command, o *batchOptions, args []string) er
 		return b.Items[0].Err
 	}
 	_, _ = fmt.Fprint(p.Out, b.Members().Text(p.outputStyle()))
+	if !isVote && confirmedByFlag {
+		p.warnOfRestartsIn(ctx, b)
+	}
 	return p.reportOutcome(b)
 }
 
@@ -197,6 +200,15 @@ func (p *plugin) printRollbacks(ctx context.Context, b *session.Batch) {
 	for i, move := range b.ReadRollbacks(ctx) {
 		if move.To != "" {
 			p.printLine("== %s: %s", b.Items[i].Label(), move.Text(p.outputStyle()))
+		}
+	}
+}
+
+// warnOfRestartsIn is warnOfRestarts for several rollbacks.
+func (p *plugin) warnOfRestartsIn(ctx context.Context, b *session.Batch) {
+	for i, warnings := range b.ReadRestarts(ctx) {
+		for _, warning := range warnings {
+			_, _ = fmt.Fprintf(p.ErrOut, "Warning: %s: %s\n", b.Items[i].Label(), wording.OneLine(warning))
 		}
 	}
 }

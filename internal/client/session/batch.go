@@ -375,6 +375,19 @@ func (b *Batch) ReadRollbacks(ctx context.Context) []view.Move {
 	return moves
 }
 
+// ReadRestarts is Session.ReadRestarts for each rollback that was sent, by the index of its item.
+func (b *Batch) ReadRestarts(ctx context.Context) [][]string {
+	restarts := make([][]string, len(b.Items))
+	var reads sync.WaitGroup
+	for i, it := range b.Items {
+		if it.State == view.StateDone {
+			reads.Go(func() { restarts[i] = it.session.ReadRestarts(ctx, it.Release, view.ToPrevious) })
+		}
+	}
+	reads.Wait()
+	return restarts
+}
+
 // Expect leaves out the Release unless it is still as the person saw it.
 //
 // For example, bob reads the changes from the active revision A to the candidate B, and then approves. If B is active

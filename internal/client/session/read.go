@@ -32,6 +32,7 @@ import (
 	"github.com/countersign/countersign/internal/server/memsize"
 	"github.com/countersign/countersign/internal/server/paging"
 	"github.com/countersign/countersign/internal/server/parallel"
+	"github.com/countersign/countersign/internal/summary"
 )
 
 // Release reads a Release.
@@ -184,6 +185,21 @@ func (s *Session) ReadMove(ctx context.Context, rel *v1alpha2.Release, destinati
 	from, to := destination.Digests(&rel.Status)
 	_ = s.ReadChanges(ctx, w, from, to) // the Move says what is missing
 	return view.MoveOf(w, destination)
+}
+
+// ReadRestarts returns only the warnings of a Move about the Pods of StatefulSets. It sends no request for a Release without any.
+func (s *Session) ReadRestarts(ctx context.Context, rel *v1alpha2.Release, destination view.Destination) []string {
+	if len(summary.StatefulSetsOf(&rel.Status)) == 0 {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, detailsTimeout)
+	defer cancel()
+	w := s.newWorld(rel)
+	from, to := destination.Digests(&rel.Status)
+	if s.ReadChanges(ctx, w, from, to) != nil || w.Revision(to) == nil {
+		return nil
+	}
+	return w.WarnOfRestarts(from, to)
 }
 
 // ReadPolicies reads all ApprovalPolicies, if the user may.

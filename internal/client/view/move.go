@@ -65,13 +65,13 @@ func MoveOf(w *World, destination Destination) Move {
 	switch destination {
 	case ToPrevious:
 		move.Step = versions.Rollback
-		move.Warnings = append(w.warnOfRollback(), w.warnOfRestarts(from, to)...)
+		move.Warnings = append(w.warnOfRollback(), w.WarnOfRestarts(from, to)...)
 		if status.Previous != nil {
 			target = w.describePrevious()
 		}
 	case ToRolledBack:
 		move.Step = versions.Reinstatement
-		move.Warnings = append([]string{summary.DescribeRollback(status, w.Now)}, w.warnOfRestarts(from, to)...)
+		move.Warnings = append([]string{summary.DescribeRollback(status, w.Now)}, w.WarnOfRestarts(from, to)...)
 		target = w.describeColor(RoleIdle, EnvironmentOf(&status.RolledBack.RevisionStatus))
 	case ToCandidate:
 		move.Step = versions.ToCandidate()

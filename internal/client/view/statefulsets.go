@@ -59,8 +59,8 @@ func (w *World) newStatefulSets() (names []string) {
 	return names
 }
 
-// warnOfRestarts names the StatefulSets that a switch between two stored revisions restarts.
-func (w *World) warnOfRestarts(from, to string) (warnings []string) {
+// WarnOfRestarts names the StatefulSets that a switch between two stored revisions restarts.
+func (w *World) WarnOfRestarts(from, to string) (warnings []string) {
 	sets := summary.StatefulSetsOf(w.status())
 	for _, name := range summary.RestartedStatefulSets(w.Revision(from), w.Revision(to)) {
 		warnings = append(warnings, summary.DescribeRestart(name, sets[name].Replicas))

@@ -135,9 +135,12 @@ func (l *ledger) operate(t *testing.T) {
 	}
 
 	l.step(t, "roll back")
+	const warnsOfDowntime = "Warning: Causes downtime: the only Pod of StatefulSet postgres restarts"
 	_, err := l.TryExec(t, l.plugin(t, framework.Developer, "rollback"))
 	framework.ExpectDenied(t, "a rollback after a new image has started on the data", err, "--irreversible")
-	l.Exec(t, l.plugin(t, framework.Developer, "rollback", "--irreversible"))
+	if said := l.Exec(t, l.plugin(t, framework.Developer, "rollback", "--irreversible")); !strings.Contains(said, warnsOfDowntime) {
+		t.Errorf("a rollback from a script says %q, want %q in it", said, warnsOfDowntime)
+	}
 	l.expectServer(t, "broken 8MB pgdata", "v2 8MB pgdata")
 
 	l.step(t, "scale to zero and back, while a template with an empty database awaits approval")
