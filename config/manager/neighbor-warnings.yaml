@@ -43,10 +43,11 @@ spec:
     expression: "object.metadata.?annotations[?'receipts.countersign.dev/config-authors'].orValue('')"
   - name: oldReceipt
     expression: "oldObject == null ? '' : oldObject.metadata.?annotations[?'receipts.countersign.dev/config-authors'].orValue('')"
-  # These are the writes whose author the webhook records.
+  # These are the writes whose author the webhook records. An object that leaves its Release only gets its own values back.
   - name: hasAuthor
     expression: >-
       !request.?dryRun.orValue(false) && !request.userInfo.username.endsWith(':countersign-operator') &&
+      (oldObject == null || !oldObject.metadata.?labels[?'countersign.dev/release'].hasValue()) &&
       request.namespace != 'countersign-probe' && (request.resource.resource == 'jobs'
       ? object.metadata.?annotations[?'helm.sh/hook'].orValue('').contains('upgrade') ||
       object.metadata.?annotations[?'argocd.argoproj.io/hook'].orValue('').matches('Sync\\b')

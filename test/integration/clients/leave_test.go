@@ -109,7 +109,10 @@ func TestLeaveChecksFirst(t *testing.T) {
 		s.Remove(t, "deployments", "stuck")
 	})
 
-	p.Says(t, "dev", true, harness.Words("leave --all"), "runs without Countersign")
+	out, ok := p.Run(t, "dev", "leave", "--all")
+	if !ok || !strings.Contains(out, "runs without Countersign") || strings.Contains(out, "Warning") {
+		t.Fatalf("leave has to succeed without a warning, and says:\n%s", out)
+	}
 	expectPlainApplication(t, s, plainTeam...)
 	p.Says(t, "dev", true, harness.Words("leave --all"), "holds no application")
 }
