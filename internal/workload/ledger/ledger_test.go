@@ -269,6 +269,21 @@ func TestAWorkloadThatWaitsForItsReleaseIsNoChange(t *testing.T) {
 	c.wants(ann+": Deployment early created", bob+": Job migrate created")
 }
 
+func TestOnlyTheDeletionOfAHookThatRanIsAChange(t *testing.T) {
+	c := covered(t)
+	c.write(ann, "Job/migrate", "spec: {parallelism: 1}")
+	c.wants(ann + ": Job migrate created")
+
+	t.Log("the first upgrade with a jobRef deletes the Job that ran")
+	c.delete("Job/migrate")
+	c.write(ann, "Job/migrate", "metadata: {annotations: {countersign.dev/hook: held}}, spec: {parallelism: 0}")
+	c.write(operator, "Job/migrate", "metadata: {annotations: {countersign.dev/hook: completed}}, spec: {parallelism: 0, completions: 0}")
+	c.wants(": Job migrate deleted")
+
+	c.delete("Job/migrate")
+	c.wants()
+}
+
 func TestTheLabelOfAReleaseHidesNoWorkloadThatRuns(t *testing.T) {
 	c := covered(t)
 	c.write(unsigned, "Deployment/forged", ofRelease+"spec: {}")
