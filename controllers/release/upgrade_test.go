@@ -25,7 +25,7 @@ import (
 )
 
 // Each file in testdata has the objects that a published version left in a real API server: a Release with in-place workloads,
-// a CronJob, pre-promotion Jobs, a ConfigMap and a Secret. It is paused, and its candidate is approved.
+// a CronJob, pre-promotion Jobs, a ConfigMap and a Secret, or one with a StatefulSet. It is paused, and its candidate is approved.
 // docs/reference/stability.md promises what this test checks. If the test fails, fix the code, and never change these files.
 func TestAnUpgradeEndsNoVoteAndRestartsNoPod(t *testing.T) {
 	files, _ := filepath.Glob("testdata/v*.yaml")
@@ -58,7 +58,13 @@ func TestAnUpgradeEndsNoVoteAndRestartsNoPod(t *testing.T) {
 				_, err := r.reconcile()
 				r.must(err)
 			}
-			// The pre-promotion Job is the first thing that needs the approval and an AuditRecord.
+			// The first thing that needs the approval and an AuditRecord is the pre-promotion Job, or else the switch.
+			if len(rel.Spec.PrePromotionJobs) == 0 {
+				if status := r.release().Status; status.Active.Digest != before.Candidate.Digest {
+					t.Errorf("the old approvals did not promote the candidate: %+v", status)
+				}
+				return
+			}
 			var jobs batchv1.JobList
 			r.must(r.Client.List(t.Context(), &jobs))
 			for i := range jobs.Items {
@@ -99,13 +105,20 @@ func upgraded(t *testing.T, file string) *rig {
 	return r
 }
 
-// workloads returns the specs of all Deployments and CronJobs, by name.
+// workloads returns the specs of all workloads by name, and the revision and the Pods of each StatefulSet.
 func (r *rig) workloads() map[string]any {
 	var deployments appsv1.DeploymentList
 	var cronJobs batchv1.CronJobList
+	var statefulSets appsv1.StatefulSetList
 	r.must(r.Client.List(r.Context(), &deployments))
 	r.must(r.Client.List(r.Context(), &cronJobs))
+	r.must(r.Client.List(r.Context(), &statefulSets))
 	specs := map[string]any{}
+	for _, set := range statefulSets.Items {
+		var pods corev1.PodList
+		r.must(r.Client.List(r.Context(), &pods, client.MatchingLabels(set.Spec.Selector.MatchLabels)))
+		specs["StatefulSet "+set.Name] = []any{set.Spec, set.Status.CurrentRevision, pods.Items}
+	}
 	for i := range deployments.Items {
 		specs["Deployment "+deployments.Items[i].Name] = deployments.Items[i].Spec
 	}

@@ -26,7 +26,7 @@ const ConfigDirectory = "../../../config"
 
 // resources are the resources that the tests use, by name.
 var resources = versioned(map[string][]string{
-	"/v1":                             {"namespaces", "nodes", "configmaps", "services", "serviceaccounts", "pods", "endpoints", "secrets", "bindings", "resourcequotas"},
+	"/v1":                             {"namespaces", "nodes", "configmaps", "persistentvolumeclaims", "services", "serviceaccounts", "pods", "endpoints", "secrets", "bindings", "resourcequotas"},
 	"apps/v1":                         {"deployments", "replicasets", "statefulsets", "controllerrevisions"},
 	"autoscaling/v2":                  {"horizontalpodautoscalers"},
 	"batch/v1":                        {"jobs", "cronjobs"},

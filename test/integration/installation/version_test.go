@@ -4,18 +4,10 @@
 package installation
 
 import (
-	"bytes"
-	"os"
 	"path/filepath"
-	"strings"
 	"testing"
 
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"sigs.k8s.io/yaml"
-
 	"github.com/countersign/countersign/api/v1alpha2"
-	"github.com/countersign/countersign/controllers/signingkey"
 	"github.com/countersign/countersign/test/framework"
 	"github.com/countersign/countersign/test/integration/harness"
 )
@@ -68,41 +60,5 @@ func TestWriteGoldenFiles(t *testing.T) {
 	approve("v3")
 	s.AwaitApproved(t, v1alpha2.ReasonQuorumMet)
 	harness.NewPlugin(t, s).Says(t, "admin", true, []string{"audit", "export", filepath.Join(*harness.Record, "archive")})
-
-	objects := []*unstructured.Unstructured{}
-	for _, from := range [][3]string{
-		{"namespaces", "", "kube-system"}, {"namespaces", "", s.Namespace}, {"approvalpolicies"}, {"auditrecords"},
-		{"configmaps", framework.SystemNamespace, "countersign-trusted-keys"}, {"secrets", framework.SystemNamespace, signingkey.ConfigKeyName},
-	} {
-		objects = append(objects, listed(t, s, from[0], from[1], from[2])...)
-	}
-	for _, resource := range strings.Fields("releases releaseindexes controllerrevisions deployments replicasets cronjobs jobs pods services endpointslices configmaps secrets") {
-		objects = append(objects, listed(t, s, resource, s.Namespace, "")...)
-	}
-	var text bytes.Buffer
-	for _, o := range objects {
-		o.SetManagedFields(nil)
-		raw, err := yaml.Marshal(o.Object)
-		if err != nil {
-			t.Fatal(err)
-		}
-		text.WriteString("---\n" + string(raw))
-	}
-	if err := os.WriteFile(filepath.Join(*harness.Record, v1alpha2.Version+".yaml"), text.Bytes(), 0o600); err != nil {
-		t.Fatal(err)
-	}
-}
-
-// listed returns the objects of a resource, or only the one with a name.
-func listed(t *testing.T, s *harness.Shop, resource, namespace, name string) (objects []*unstructured.Unstructured) {
-	list, err := s.Admin.Resource(resource, namespace).List(framework.Context(), metav1.ListOptions{})
-	if err != nil {
-		t.Fatal(err)
-	}
-	for i := range list.Items {
-		if name == "" || list.Items[i].GetName() == name {
-			objects = append(objects, &list.Items[i])
-		}
-	}
-	return objects
+	s.WriteClusterState(t, v1alpha2.Version+".yaml")
 }

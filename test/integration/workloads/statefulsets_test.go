@@ -38,7 +38,12 @@ type databaseShop struct {
 }
 
 func openDatabaseShop(t *testing.T, replicas int32) databaseShop {
-	s := databaseShop{Shop: harness.OpenShop(t), replicas: replicas}
+	return addDatabase(t, harness.OpenShop(t), replicas)
+}
+
+// addDatabase creates the volumes and the Services of the StatefulSet.
+func addDatabase(t *testing.T, shop *harness.Shop, replicas int32) databaseShop {
+	s := databaseShop{Shop: shop, replicas: replicas}
 	s.Allow(t, s.Namespace, "edit", harness.Email("dev"))
 	var err error
 	s.observer, err = client.NewWithWatch(s.Config(t, framework.Admin), client.Options{Scheme: s.Client(t, framework.Admin).Scheme()})
