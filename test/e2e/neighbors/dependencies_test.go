@@ -47,8 +47,23 @@ func (d *dependency) install(t framework.T, c *framework.Cluster) {
 		c.Kubectl(t, framework.Admin, "create", "namespace", d.namespace)
 	}
 	for _, manifest := range d.manifests {
-		c.Kubectl(t, framework.Admin, "apply", "--server-side", "-n", cmp.Or(d.namespace, "default"), "-f", manifest)
+		applied := c.Kubectl(t, framework.Admin, "apply", "--server-side", "-n", cmp.Or(d.namespace, "default"), "-f", manifest)
+		for _, crd := range appliedCRD.FindAllStringSubmatch(applied, -1) {
+			awaitSchema(t, c, crd[1])
+		}
 	}
+}
+
+var appliedCRD = regexp.MustCompile(`customresourcedefinition\.apiextensions\.k8s\.io/(\S+)`)
+
+// awaitSchema waits until the API server publishes a CRD's schema. Until then, kubectl apply fails for users who may not list CRDs.
+func awaitSchema(t framework.T, c *framework.Cluster, crd string) {
+	explain := c.KubectlCommand(framework.Admin, "explain", crd)
+	explain.Quiet = true
+	framework.Eventually(t, "the API server publishes the schema of "+crd, func() error {
+		_, err := c.TryExec(t, explain)
+		return err
+	})
 }
 
 // buildKEDA builds inside KEDA's own module, whose go.mod pins and replaces hundreds of libraries. KEDA 2.21 needs a newer Go.
