@@ -86,7 +86,7 @@ func (s *Session) Leave(ctx context.Context, departure *Departure, report func(s
 		steps = append(steps, s.deleteLeftovers, s.deleteReleaseWithoutOperator)
 	}
 	for _, step := range append(steps, s.removeMarks) {
-		err := step(ctx, app, report)
+		err := step(withoutWarnings(ctx), app, report)
 		if errors.Is(err, errUnfinishedUpdate) { // A Pod of the StatefulSet may be down.
 			return fmt.Errorf("%w\nWhen its Pods are available, finish with: kubectl countersign leave %s -n %s", err, name, s.Namespace)
 		}

@@ -194,8 +194,3 @@ func (s *Session) deleteStandIn(ctx context.Context, standIn *v1alpha2.Release) 
 	defer cancel()
 	return s.deleteAndWait(withoutWarnings(ctx), standIn)
 }
-
-// withoutWarnings hides the advice of admission, which is for a user who writes a Release. Only patches become dry runs with this key.
-func withoutWarnings(ctx context.Context) context.Context {
-	return context.WithValue(ctx, dryRunKey{}, true)
-}

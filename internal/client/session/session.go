@@ -160,12 +160,19 @@ func FromFlags(flags *genericclioptions.ConfigFlags, streams genericiooptions.IO
 // contextTimeout limits each request to one of several clusters, so that a silent cluster cannot stop a rollback in the others.
 const contextTimeout = 15 * time.Second
 
-// warningFilter leaves out the warnings of dry runs, because they say that the vote is stored.
+// warningFilter leaves out the warnings of dry runs, because they say that the vote is stored. It also implements withoutWarnings.
 type warningFilter struct{ rest.WarningHandler }
+
+type noWarningsKey struct{}
+
+// withoutWarnings is for the writes of Leave. Admission advises them to use a Release, which the user has just decided against.
+func withoutWarnings(ctx context.Context) context.Context {
+	return context.WithValue(ctx, noWarningsKey{}, true)
+}
 
 // HandleWarningHeaderWithContext prints the warning of a real request.
 func (w warningFilter) HandleWarningHeaderWithContext(ctx context.Context, code int, agent, text string) {
-	if ctx.Value(dryRunKey{}) == nil {
+	if ctx.Value(dryRunKey{}) == nil && ctx.Value(noWarningsKey{}) == nil {
 		w.HandleWarningHeader(code, agent, text)
 	}
 }
