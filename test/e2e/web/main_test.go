@@ -4,6 +4,7 @@
 package web
 
 import (
+	"bytes"
 	"crypto/x509"
 	"fmt"
 	"io"
@@ -65,6 +66,10 @@ func startProxy(t framework.T, backends []string) *httptest.Server {
 		count := int(requests.Add(1))
 		r.Out.URL.Scheme = "http"
 		r.Out.URL.Host = backends[count%len(backends)]
+		if r.Out.Body != nil { // Without a buffer, a fast response can be cut off: https://go.dev/issue/40747
+			body, _ := io.ReadAll(r.Out.Body) // An incomplete body fails the request, because of its Content-Length.
+			r.Out.Body = io.NopCloser(bytes.NewReader(body))
+		}
 	}
 	proxy := httptest.NewUnstartedServer(&httputil.ReverseProxy{Rewrite: roundRobin, ErrorLog: discardLog})
 	proxy.Config.ErrorLog = discardLog
