@@ -23,13 +23,14 @@ func ask(path string, getenv func(string) string) error {
 	for address := range strings.FieldsFuncSeq(getenv("COUNTERSIGN_ADDRESSES"), func(r rune) bool { return r == ',' }) {
 		urls = append(urls, "http://"+net.JoinHostPort(address, "8080")+path)
 	}
+	client := &http.Client{Timeout: 5 * time.Second}
 	if strings.HasPrefix(path, "http://") {
 		urls = []string{path}
+		client.Timeout = 15 * time.Second // A network plugin can drop the first DNS query of a new Pod, which is repeated after 5 seconds.
 	}
 	if len(urls) == 0 {
 		return errors.New("COUNTERSIGN_ADDRESSES is empty")
 	}
-	client := &http.Client{Timeout: 5 * time.Second}
 	for _, url := range urls {
 		response, err := client.Get(url)
 		if err != nil {
