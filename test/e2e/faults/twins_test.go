@@ -184,6 +184,8 @@ func expectOnNode(t *testing.T, a *testapp.App, version, node string) {
 func onEachNode(spec *v1alpha2.ReleaseSpec) {
 	spec.Replicas = new(int32(3))
 	spreadOver(spec, corev1.LabelHostname)
+	// During a drain on two cores, Kubernetes has needed 5 seconds to remove one of them from its Service.
+	framework.WithEnv("DRAIN_SECONDS", "10")(spec)
 }
 
 // onNode puts two Pods on a node, as long as that node is available.
