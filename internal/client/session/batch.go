@@ -364,28 +364,25 @@ func (b *Batch) AddRollback(s *Session, kubeContext string, rel *v1alpha2.Releas
 
 // ReadRollbacks returns the consequences of each rollback that is ready, by the index of its item. It reads them at the same time.
 func (b *Batch) ReadRollbacks(ctx context.Context) []view.Move {
-	moves := make([]view.Move, len(b.Items))
-	var reads sync.WaitGroup
-	for i, it := range b.Items {
-		if it.State == view.StateReady {
-			reads.Go(func() { moves[i] = it.session.ReadMove(ctx, it.Release, view.ToPrevious) })
-		}
-	}
-	reads.Wait()
-	return moves
+	return readEach(b.Items, view.StateReady, func(it *Item) view.Move { return it.session.ReadMove(ctx, it.Release, view.ToPrevious) })
 }
 
 // ReadRestarts is Session.ReadRestarts for each rollback that was sent, by the index of its item.
 func (b *Batch) ReadRestarts(ctx context.Context) [][]string {
-	restarts := make([][]string, len(b.Items))
+	return readEach(b.Items, view.StateDone, func(it *Item) []string { return it.session.ReadRestarts(ctx, it.Release, view.ToPrevious) })
+}
+
+// readEach reads the items of one state concurrently. The other items get the zero value.
+func readEach[T any](items []*Item, state view.MemberState, read func(*Item) T) []T {
+	results := make([]T, len(items))
 	var reads sync.WaitGroup
-	for i, it := range b.Items {
-		if it.State == view.StateDone {
-			reads.Go(func() { restarts[i] = it.session.ReadRestarts(ctx, it.Release, view.ToPrevious) })
+	for i, it := range items {
+		if it.State == state {
+			reads.Go(func() { results[i] = read(it) })
 		}
 	}
 	reads.Wait()
-	return restarts
+	return results
 }
 
 // Expect leaves out the Release unless it is still as the person saw it.
