@@ -48,6 +48,7 @@ const runsAsAnnotation = "countersign.dev/runs-as"
 //	installed      was deleted      the same way, after the plugin has created the Release again
 //	uninstalled    exists or not    by the plugin, because no admission policy guards the objects
 func (s *Session) Leave(ctx context.Context, departure *Departure, report func(step string)) error {
+	ctx = withoutWarnings(ctx)
 	name := departure.Name
 	if departure.isGuarded {
 		if err := s.deleteAndEndProtection(ctx, departure, report); err != nil {
@@ -86,7 +87,7 @@ func (s *Session) Leave(ctx context.Context, departure *Departure, report func(s
 		steps = append(steps, s.deleteLeftovers, s.deleteReleaseWithoutOperator)
 	}
 	for _, step := range append(steps, s.removeMarks) {
-		err := step(withoutWarnings(ctx), app, report)
+		err := step(ctx, app, report)
 		if errors.Is(err, errUnfinishedUpdate) { // A Pod of the StatefulSet may be down.
 			return fmt.Errorf("%w\nWhen its Pods are available, finish with: kubectl countersign leave %s -n %s", err, name, s.Namespace)
 		}

@@ -133,7 +133,7 @@ func standInSpec(active *revision.Stored, app *leavingApplication) v1alpha2.Rele
 
 // createStandIn waits until the Release may leave. If it may not, createStandIn deletes it again, and the application stays protected.
 func (s *Session) createStandIn(ctx context.Context, standIn *v1alpha2.Release) error {
-	if err := s.Client.Create(withoutWarnings(ctx), standIn); err != nil {
+	if err := s.Client.Create(ctx, standIn); err != nil {
 		return s.Explain(err, "create", "releases")
 	}
 	const advice = "Create the Release from your manifest, and see what it waits for. Then repeat this command"
@@ -192,5 +192,5 @@ func (s *Session) deleteStandIn(ctx context.Context, standIn *v1alpha2.Release) 
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), returnsWithin)
 	defer cancel()
-	return s.deleteAndWait(withoutWarnings(ctx), standIn)
+	return s.deleteAndWait(ctx, standIn)
 }
