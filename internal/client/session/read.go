@@ -196,7 +196,7 @@ func (s *Session) ReadRestarts(ctx context.Context, rel *v1alpha2.Release, desti
 	defer cancel()
 	w := s.newWorld(rel)
 	from, to := destination.Digests(&rel.Status)
-	if s.ReadChanges(ctx, w, from, to) != nil || w.Revision(to) == nil {
+	if s.readRevisions(ctx, w, from, to) != nil || w.Revision(to) == nil {
 		return nil
 	}
 	return w.WarnOfRestarts(from, to)
@@ -286,13 +286,8 @@ func (s *Session) ReadDiff(ctx context.Context, w *view.World) error {
 
 // ReadChanges reads the stored revisions of two digests, and the ConfigMaps in which they differ.
 func (s *Session) ReadChanges(ctx context.Context, w *view.World, from, to string) error {
-	for _, digest := range []string{to, from} {
-		if _, err := s.readRevision(ctx, w, digest); err != nil {
-			return err
-		}
-		if w.Revision(to) == nil {
-			return nil // there are no changes to show
-		}
+	if err := s.readRevisions(ctx, w, from, to); err != nil || w.Revision(to) == nil {
+		return err
 	}
 
 	var names []string
@@ -308,6 +303,15 @@ func (s *Session) ReadChanges(ctx context.Context, w *view.World, from, to strin
 		}
 		return !w.TooLarge
 	})
+}
+
+// readRevisions reads the stored revisions of two digests. Without that of to, there are no changes to show, so it leaves out the other.
+func (s *Session) readRevisions(ctx context.Context, w *view.World, from, to string) error {
+	if _, err := s.readRevision(ctx, w, to); err != nil || w.Revision(to) == nil {
+		return err
+	}
+	_, err := s.readRevision(ctx, w, from)
+	return err
 }
 
 // readRevision reads the stored revision of a digest, unless the World has it. It reports whether its object exists.
