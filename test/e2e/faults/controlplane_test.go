@@ -162,11 +162,20 @@ func (a *app) advanceResourceVersion(t *testing.T, writes int) {
 	}
 }
 
+// readinessReturnsIn is how long a restarted kubelet gets to probe its Pods. Until then, it can report that healthy Pods are not ready.
+const readinessReturnsIn = 10 * time.Second
+
+// restoreEtcd starts the controllers after readinessReturnsIn, so that they remove no healthy Pod from its Service.
 func restoreEtcd(t *testing.T, c *framework.Cluster, backup string) {
 	t.Helper()
-	components := []string{"etcd", "kube-apiserver", "kube-scheduler", "kube-controller-manager", "kubelet", "kube-proxy"}
-	defer control(t, c.Local, local.Restart, components...)
-	control(t, c.Local, local.Kill, components...)
+	const controllers = "kube-controller-manager"
+	others := []string{"etcd", "kube-apiserver", "kube-scheduler", "kubelet", "kube-proxy"}
+	defer func() {
+		control(t, c.Local, local.Restart, others...)
+		testapp.Sleep(t, readinessReturnsIn)
+		control(t, c.Local, local.Restart, controllers)
+	}()
+	control(t, c.Local, local.Kill, append(others, controllers)...)
 	framework.Must(t, c.Local.Restore(backup))
 	deleteEmptyEndpointChains(t, c)
 }
