@@ -37,6 +37,9 @@ const (
 	statusDelay = 8 * time.Second
 	// hookDelay replaces statusDelay if a hook has changed, because a hook alone becomes a candidate only after 30 seconds.
 	hookDelay = 40 * time.Second
+	// firstPodDelay replaces convergenceTime for a new Job that no Release names. Its first Pod waits for a minute if Helm has not changed
+	// the Release, and Kubernetes can take as long again to retry. docs/user-guide/workloads.md states both.
+	firstPodDelay = 2 * time.Minute
 )
 
 // approvers are the users who approve under each policy, in this order, for as long as the status asks.
@@ -332,9 +335,17 @@ func (c *comparison) judgeWhenSteady(t *testing.T, holdsFor time.Duration, evalu
 		if len(findings) == 0 {
 			return "", holdsFor
 		}
+		if slices.ContainsFunc(findings, c.isOfJobWithoutPod) {
+			return fmt.Sprint(findings, " without a Pod"), firstPodDelay
+		}
 		return fmt.Sprint(findings), convergenceTime
 	})
 	c.addFindings(findings)
+}
+
+func (c *comparison) isOfJobWithoutPod(f finding) bool {
+	job, isJob := c.ours[f.object].(*batchv1.Job)
+	return isJob && f.judge == jobs && hook.HasHadNoPod(job)
 }
 
 func (c *comparison) judgeWhileWaiting(t *testing.T, holdsFor time.Duration) {
