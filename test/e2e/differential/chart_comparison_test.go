@@ -37,8 +37,8 @@ const (
 	statusDelay = 8 * time.Second
 	// hookDelay replaces statusDelay if a hook has changed, because a hook alone becomes a candidate only after 30 seconds.
 	hookDelay = 40 * time.Second
-	// firstPodDelay replaces convergenceTime for a new Job that no Release names. Its first Pod waits for a minute if Helm has not changed
-	// the Release, and Kubernetes can take as long again to retry. docs/user-guide/workloads.md states both.
+	// firstPodDelay replaces convergenceTime for a new workload or Job that no Release names. Its first Pod waits for a minute if Helm has
+	// not changed the Release, and Kubernetes can take as long again to retry. docs/user-guide/workloads.md states both.
 	firstPodDelay = 2 * time.Minute
 )
 
@@ -335,7 +335,7 @@ func (c *comparison) judgeWhenSteady(t *testing.T, holdsFor time.Duration, evalu
 		if len(findings) == 0 {
 			return "", holdsFor
 		}
-		if slices.ContainsFunc(findings, c.isOfJobWithoutPod) {
+		if slices.ContainsFunc(findings, c.lacksFirstPod) {
 			return fmt.Sprint(findings, " without a Pod"), firstPodDelay
 		}
 		return fmt.Sprint(findings), convergenceTime
@@ -343,9 +343,16 @@ func (c *comparison) judgeWhenSteady(t *testing.T, holdsFor time.Duration, evalu
 	c.addFindings(findings)
 }
 
-func (c *comparison) isOfJobWithoutPod(f finding) bool {
-	job, isJob := c.ours[f.object].(*batchv1.Job)
-	return isJob && f.judge == jobs && hook.HasHadNoPod(job)
+// lacksFirstPod reports whether a finding is about a workload or Job that this change has created, and that has not started.
+func (c *comparison) lacksFirstPod(f finding) bool {
+	object := c.ours[f.object]
+	if object == nil || c.before[f.object] != nil || templateOf(object) == nil {
+		return false
+	}
+	if job, isJob := object.(*batchv1.Job); isJob {
+		return hook.HasHadNoPod(job)
+	}
+	return len(c.ours.groupByWorkload(c.ours.listRunning())[f.object]) == 0
 }
 
 func (c *comparison) judgeWhileWaiting(t *testing.T, holdsFor time.Duration) {
