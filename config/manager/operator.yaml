@@ -13,6 +13,10 @@ metadata:
     app.kubernetes.io/component: operator
 spec:
   replicas: 2
+  strategy:
+    rollingUpdate:
+      maxSurge: 0 # at this priority, additional Pods preempt applications on a full cluster
+      maxUnavailable: 1
   selector:
     matchLabels:
       app.kubernetes.io/name: countersign

@@ -15,6 +15,10 @@ metadata:
     {{- with .Values.commonLabels }}{{ toYaml . | nindent 4 }}{{ end }}
 spec:
   replicas: {{ .Values.webhook.replicas }}
+  strategy:
+    rollingUpdate:
+      maxSurge: {{ eq (int .Values.webhook.replicas) 1 | ternary 1 0 }} # at this priority, additional Pods preempt applications on a full cluster
+      maxUnavailable: {{ eq (int .Values.webhook.replicas) 1 | ternary 0 1 }}
   selector:
     matchLabels:
       app.kubernetes.io/name: countersign
