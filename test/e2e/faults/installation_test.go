@@ -33,16 +33,10 @@ func installCurrentVersion(t framework.T, c *framework.Cluster) {
 	installChart(t, c, framework.HelmOptions{})
 }
 
-// installPreviousVersion leaves capacity for the upgrade, during which four old and four new Pods can overlap. With the default
-// requests, they fill a node with two cores, and the scheduler preempts the Pods of the applications.
 func installPreviousVersion(t framework.T, c *framework.Cluster) {
 	t.Helper()
 	c.LoadOperatorImage(t, framework.HelmOptions{}) // otherwise the upgrade would compile it under traffic
-	installChart(t, c, framework.HelmOptions{
-		Source:   framework.Checkout(t, framework.PreviousVersion),
-		ImageTag: "previous",
-		Args:     []string{"--set", "operator.resources.requests.cpu=100m,webhook.resources.requests.cpu=100m"},
-	})
+	installChart(t, c, framework.HelmOptions{Source: framework.Checkout(t, framework.PreviousVersion), ImageTag: "previous"})
 }
 
 // testUpgrade has a second application, with all kinds of workloads, whose candidate has one of two approvals.
@@ -64,7 +58,7 @@ func testUpgrade(t *testing.T, a *app) {
 	waitingContainers := waiting.Containers(t)
 
 	since := time.Now()
-	installChart(t, a.Cluster, framework.HelmOptions{Args: []string{"--reset-values"}})
+	installChart(t, a.Cluster, framework.HelmOptions{Args: []string{"--reset-then-reuse-values"}})
 	for _, each := range []*testapp.App{a.App, waiting} {
 		each.Await(t, "the new operator has taken over", func(r *v1alpha2.Release) bool {
 			return r.Status.OperatorVersion == v1alpha2.Version
