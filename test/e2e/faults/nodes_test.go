@@ -6,6 +6,7 @@ package faults
 import (
 	"fmt"
 	"os/exec"
+	"slices"
 	"testing"
 	"time"
 
@@ -24,6 +25,10 @@ const (
 	nodeNotReadyAfter = time.Minute
 	podsReplacedAfter = nodeNotReadyAfter + 5*time.Minute
 )
+
+// maxSharingScenarios is how many scenarios share one occurrence of a fault. Each has two applications under load. With seven
+// scenarios on two cores, the API server has responded so late that the operator lost its Lease before the fault began.
+const maxSharingScenarios = 3
 
 // nodeFault is a fault of one node. Kubernetes needs minutes to react to some faults, so several scenarios share each one.
 type nodeFault struct {
@@ -150,15 +155,22 @@ func TestNodeFaults(t *testing.T) {
 	})
 	for _, fault := range nodeFaults {
 		t.Run(fault.name, func(t *testing.T) {
-			var subtests lockstep[*twins]
-			defer subtests.abort()
-			for _, s := range fault.scenarios {
-				subtests.add(t, s.name, &twins{scenario: s})
-			}
-			if len(subtests) > 0 {
-				fault.run(t, cluster(t), subtests)
+			for scenarios := range slices.Chunk(fault.scenarios, maxSharingScenarios) {
+				fault.runWith(t, cluster, scenarios)
 			}
 		})
+	}
+}
+
+// runWith causes the fault once, unless -run excludes all of these scenarios.
+func (f nodeFault) runWith(t *testing.T, cluster func(framework.T) *framework.Cluster, scenarios []nodeScenario) {
+	var subtests lockstep[*twins]
+	defer subtests.abort()
+	for _, s := range scenarios {
+		subtests.add(t, s.name, &twins{scenario: s})
+	}
+	if len(subtests) > 0 {
+		f.run(t, cluster(t), subtests)
 	}
 }
 
