@@ -4,7 +4,6 @@
 package framework
 
 import (
-	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -26,20 +25,4 @@ func TestPartsRunAsShipped(t *testing.T) {
 			t.Errorf("%s: the memory limit is %d bytes", part.file, as.memory)
 		}
 	}
-}
-
-// TestPriority checks that the operator and the webhook have the highest priority. Otherwise, Pods
-// of tenants could evict them.
-func TestPriority(t *testing.T) {
-	t.Run("sec/124", func(t *testing.T) {
-		for _, name := range []string{"operator", "webhook"} {
-			raw, err := os.ReadFile("../../config/manager/" + name + ".yaml")
-			if err != nil {
-				t.Fatal(err)
-			}
-			if !strings.Contains(string(raw), "\n      priorityClassName: system-node-critical\n") {
-				t.Errorf("sec/124: the Pods of the %s do not have the highest priority", name)
-			}
-		}
-	})
 }

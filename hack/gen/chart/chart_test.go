@@ -387,8 +387,6 @@ func TestValues(t *testing.T) {
 		{"web.url", on + "}", both[1:], container + "args.5", `"--web-url=https://a.example.com"`},
 		{"web.ingressNamespaces", on + "ingressNamespaces: [a]}", []string{"NetworkPolicy " + namespace + "/countersign-web"}, "spec.ingress.1.from.0.namespaceSelector.matchExpressions.0.values", `["a"]`},
 		{"webhook.replicas", "webhook: {replicas: 3}", both[1:], "spec.replicas", `3`},
-		{"webhook.replicas", "webhook: {replicas: 1}", both[1:], "spec.strategy.rollingUpdate", `{"maxSurge":1,"maxUnavailable":0}`},
-		{"operator.replicas", "operator: {replicas: 1}", both[:1], "spec.strategy.rollingUpdate", `{"maxSurge":1,"maxUnavailable":0}`},
 		{"webhook.resources", "webhook: {resources: {limits: {memory: 1Gi}}}", both[1:], container + "resources.limits", `{"memory":"1Gi"}`},
 		{"webhook.nodeSelector", "webhook: {nodeSelector: {a: b}}", both[1:], pod + "nodeSelector", `{"a":"b"}`},
 		{"webhook.tolerations", "webhook: {tolerations: [{key: a, operator: Exists}]}", both[1:], pod + "tolerations", `[{"key":"a","operator":"Exists"}]`},

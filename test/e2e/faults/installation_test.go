@@ -39,6 +39,15 @@ func installPreviousVersion(t framework.T, c *framework.Cluster) {
 	installChart(t, c, framework.HelmOptions{Source: framework.Checkout(t, framework.PreviousVersion), ImageTag: "previous"})
 }
 
+func uninstallChart(t *testing.T, c *framework.Cluster) {
+	t.Helper()
+	c.Exec(t, framework.Command{
+		Path: framework.HelmBinary(t),
+		Args: []string{"uninstall", "countersign", "--namespace", framework.SystemNamespace, "--wait", "--timeout=3m"},
+	})
+	awaitSystemDeletion(t, c, "pods", "--all")
+}
+
 // testUpgrade has a second application, with all kinds of workloads, whose candidate has one of two approvals.
 func testUpgrade(t *testing.T, a *app) {
 	previousPod := a.RequirePods(t, "v1")[0]
@@ -76,11 +85,7 @@ func testUpgrade(t *testing.T, a *app) {
 
 func testUninstall(t *testing.T, a *app) {
 	a.PromoteAndReconnect(t)
-	a.Exec(t, framework.Command{
-		Path: framework.HelmBinary(t),
-		Args: []string{"uninstall", "countersign", "--namespace", framework.SystemNamespace, "--wait", "--timeout=3m"},
-	})
-	awaitSystemDeletion(t, a.Cluster, "pods", "--all")
+	uninstallChart(t, a.Cluster)
 	// If the keys remained, withdrawn approvals could be restored until the next installation.
 	awaitSystemDeletion(t, a.Cluster, "configmap/"+receipt.KeysConfigMap)
 	a.AwaitTraffic(t, "v2")

@@ -211,8 +211,8 @@ plugins:
 	return file
 }
 
-// admitsPods creates a Pod of each installed Deployment in a dry run. The control plane has no controllers, so the
-// test also writes the status of the quota.
+// admitsPods creates a Pod of each installed Deployment in a dry run, also with a system class. The control plane has no
+// controllers, so the test also writes the status of the quota.
 func admitsPods(t *testing.T, h *harness.Helm) {
 	status := []byte(`{"status":{"hard":{"pods":"100"},"used":{"pods":"0"}}}`)
 	if _, err := h.Admin.Resource("resourcequotas", framework.SystemNamespace).Patch(framework.Context(), "countersign-critical-pods", types.MergePatchType, status, metav1.PatchOptions{}, "status"); err != nil {
@@ -225,7 +225,10 @@ func admitsPods(t *testing.T, h *harness.Helm) {
 			_, err := h.Admin.Resource("pods", namespace).Create(framework.Context(), pod, metav1.CreateOptions{DryRun: harness.DryRun})
 			return err
 		}
-		framework.Eventually(t, "the API server admits a Pod of "+name, func() error { return create(framework.SystemNamespace) })
+		for _, class := range []any{spec["priorityClassName"], "system-node-critical"} {
+			spec["priorityClassName"] = class
+			framework.Eventually(t, "the API server admits a Pod of "+name, func() error { return create(framework.SystemNamespace) })
+		}
 		h.InstallObjects(t, harness.Object(t, "apiVersion: v1\nkind: ServiceAccount\nmetadata: {namespace: default, name: "+name+"}"))
 		framework.ExpectDenied(t, "the same Pod in a namespace without the quota", create("default"), "insufficient quota to match these scopes")
 	}

@@ -37,6 +37,7 @@ var resources = versioned(map[string][]string{
 	"networking.k8s.io/v1":            {"ingresses", "networkpolicies"},
 	"flowcontrol.apiserver.k8s.io/v1": {"flowschemas"},
 	"apiextensions.k8s.io/v1":         {"customresourcedefinitions"},
+	"scheduling.k8s.io/v1":            {"priorityclasses"},
 	"policy/v1":                       {"poddisruptionbudgets"},
 	"rbac.authorization.k8s.io/v1":    {"roles", "rolebindings", "clusterroles", "clusterrolebindings"},
 	"admissionregistration.k8s.io/v1": {"validatingadmissionpolicies", "validatingadmissionpolicybindings", "mutatingwebhookconfigurations"},
@@ -82,7 +83,7 @@ func ResourceOf(o *unstructured.Unstructured) string {
 	if kind == "endpoints" {
 		return kind
 	}
-	if kind == "releaseindex" || kind == "ingress" {
+	if kind == "releaseindex" || strings.HasSuffix(kind, "ss") {
 		return kind + "es"
 	}
 	return kind + "s"
