@@ -164,8 +164,9 @@ webhook:
 # Log level of both Deployments. Defaults to info.
 logLevel: ""
 
-# PriorityClass of the Pods of both Deployments. If empty, they have the default priority.
-priorityClassName: "system-node-critical"
+# PriorityClass of the Pods of both Deployments. The default never preempts other Pods, and a
+# system class does. If empty, they have the default priority.
+priorityClassName: "countersign"
 
 # PodDisruptionBudgets that keep one Pod of each Deployment running while nodes are drained.
 podDisruptionBudget:

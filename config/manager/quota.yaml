@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 
 # GKE refuses Pods with a system PriorityClass, unless a quota of their namespace names that class.
-# The limit is far above what the operator and the webhook need.
+# This one lets you choose such a class. Its limit is far above what the operator and the webhook need.
 apiVersion: v1
 kind: ResourceQuota
 metadata:

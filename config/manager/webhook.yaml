@@ -14,8 +14,7 @@ spec:
   replicas: 2
   strategy:
     rollingUpdate:
-      maxSurge: 0 # at this priority, additional Pods preempt applications on a full cluster
-      maxUnavailable: 1
+      maxUnavailable: 50% # frees capacity on a full cluster; a single Pod keeps running until its replacement is ready
   selector:
     matchLabels:
       app.kubernetes.io/name: countersign
@@ -27,7 +26,7 @@ spec:
         app.kubernetes.io/component: webhook
     spec:
       serviceAccountName: countersign-webhook
-      priorityClassName: system-node-critical
+      priorityClassName: countersign
       securityContext:
         runAsNonRoot: true
         seccompProfile:

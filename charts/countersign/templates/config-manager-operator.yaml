@@ -18,8 +18,7 @@ spec:
   replicas: {{ .Values.operator.replicas }}
   strategy:
     rollingUpdate:
-      maxSurge: {{ eq (int .Values.operator.replicas) 1 | ternary 1 0 }} # at this priority, additional Pods preempt applications on a full cluster
-      maxUnavailable: {{ eq (int .Values.operator.replicas) 1 | ternary 0 1 }}
+      maxUnavailable: 50% # frees capacity on a full cluster; a single Pod keeps running until its replacement is ready
   selector:
     matchLabels:
       app.kubernetes.io/name: countersign

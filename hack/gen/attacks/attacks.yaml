@@ -1635,8 +1635,9 @@ rules:
   - id: sec/124
     attacker: tenant
     attack: creates a Release whose Pods have the highest priority, so that Kubernetes evicts the operators and rollbacks stop
-    outcome: the operator and the webhook have the highest possible priority
-    defense: config/manager, priorityClassName
+    outcome: no class that a cluster defines is higher than that of the operator and the webhook, and a quota denies the system classes
+    defense: config/manager/priority.yaml; config/samples/priority-quota.yaml
+    residual: without that quota, a Pod of a system class preempts Countersign, like any application
   - id: sec/148
     attacker: policy owner
     attack: creates policies with thousands of seats, so that every decision takes minutes

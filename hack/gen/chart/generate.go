@@ -275,13 +275,9 @@ const flags = commonFlags + `        {{- with .Values.operator.keyAge }}
 // manifest, after which flags are inserted.
 func deployment(name, last, flags string) []edit {
 	value := "{{ .Values." + name
-	isSingle := "eq (int .Values." + name + ".replicas) 1"
 	return []edit{
 		{from: "  replicas: 2\n", to: "  replicas: " + value + ".replicas }}\n", times: 1},
-		// A single Pod must keep running until its replacement is ready.
-		{from: "      maxSurge: 0 #", to: "      maxSurge: {{ " + isSingle + " | ternary 1 0 }} #", times: 1},
-		{from: "      maxUnavailable: 1\n", to: "      maxUnavailable: {{ " + isSingle + " | ternary 0 1 }}\n", times: 1},
-		{from: "      priorityClassName: system-node-critical\n", to: `      {{- with .Values.priorityClassName }}
+		{from: "      priorityClassName: countersign\n", to: `      {{- with .Values.priorityClassName }}
       priorityClassName: {{ . }}
       {{- end }}
       {{- with .Values.imagePullSecrets }}
