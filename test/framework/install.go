@@ -69,7 +69,8 @@ func (c *Cluster) Install(t T, options InstallOptions) {
 	t.Helper()
 	switch {
 	case options.Helm != nil:
-		c.installChart(t, *options.Helm)
+		c.ApplyChart(t, *options.Helm)
+		c.AwaitInstallation(t)
 	case options.Slow:
 		c.slowProxy = c.startSlowProxy(t)
 		c.installProcesses(t, options.Args)
@@ -133,7 +134,8 @@ func (c *Cluster) installKustomization(t T) {
 	c.AwaitInstallation(t)
 }
 
-func (c *Cluster) installChart(t T, options HelmOptions) {
+// ApplyChart installs or upgrades the chart. Unlike [Cluster.Install], it does not wait for the Pods.
+func (c *Cluster) ApplyChart(t T, options HelmOptions) {
 	t.Helper()
 	source := cmp.Or(options.Source, Root(t))
 	tag := cmp.Or(options.ImageTag, defaultImageTag)
@@ -143,7 +145,6 @@ func (c *Cluster) installChart(t T, options HelmOptions) {
 		"--namespace", SystemNamespace, "--create-namespace", "--set", "image.tag=" + tag,
 	}
 	c.Exec(t, Command{Path: HelmBinary(t), Args: append(args, options.Args...)})
-	c.AwaitInstallation(t)
 }
 
 // LoadOperatorImage builds the image for the architecture of this machine, and loads it, once for each tag. [Cluster.Install]

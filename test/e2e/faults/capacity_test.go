@@ -5,7 +5,6 @@ package faults
 
 import (
 	"fmt"
-	"path/filepath"
 	"slices"
 	"testing"
 	"time"
@@ -16,7 +15,6 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/countersign/countersign/api/v1alpha2"
 	"github.com/countersign/countersign/hack/cluster/local"
 	"github.com/countersign/countersign/test/e2e/faults/testapp"
 	"github.com/countersign/countersign/test/framework"
@@ -55,7 +53,8 @@ func testUpgradeWithoutCapacity(t *testing.T, a *app) {
 	a.PromoteAndReconnect(t)
 	filler := fillNode(t, a.Cluster)
 
-	startRollout(t, a.Cluster, "--set", "operator.resources.requests.cpu=600m,webhook.resources.requests.cpu=600m")
+	largerRequests := []string{"--set", "operator.resources.requests.cpu=600m,webhook.resources.requests.cpu=600m"}
+	a.ApplyChart(t, framework.HelmOptions{Args: largerRequests})
 	testapp.Sleep(t, preemptionTime)
 	expectRunning(t, a.Cluster, "an upgrade that needs more capacity", filler)
 	a.Break(t, "v2")
@@ -87,7 +86,7 @@ func testSingleReplicaWithoutCapacity(t *testing.T, a *app) {
 func testInstallationWithoutCapacity(t *testing.T, a *app) {
 	uninstallChart(t, a.Cluster)
 	filler := fillNode(t, a.Cluster)
-	startRollout(t, a.Cluster)
+	a.ApplyChart(t, framework.HelmOptions{})
 	testapp.Sleep(t, preemptionTime)
 	expectRunning(t, a.Cluster, "an installation", filler)
 
@@ -114,14 +113,6 @@ func testHighestPriority(t *testing.T, c *framework.Cluster) {
 		err := c.Client(t, framework.Admin).Create(framework.Context(), tenantPod(class, tooMuch))
 		framework.ExpectDenied(t, "a Pod of "+class, err, "no-system-priority")
 	}
-}
-
-// startRollout installs or upgrades the chart, and does not wait for its Pods.
-func startRollout(t *testing.T, c *framework.Cluster, values ...string) {
-	t.Helper()
-	chart := filepath.Join(framework.Root(t), "charts", "countersign")
-	args := []string{"upgrade", "--install", "countersign", chart, "-n", framework.SystemNamespace, "--set", "image.tag=" + v1alpha2.Version}
-	c.Exec(t, framework.Command{Path: framework.HelmBinary(t), Args: append(args, values...)})
 }
 
 // fillNode starts a Pod of the default priority that leaves only [spareMillicores]. It replaces the Pod of an earlier call.
