@@ -196,9 +196,12 @@ func leaveSliceBehind(t *testing.T, s harness.ApiShop) string {
 	s.StartOwnPod(t, "mallory", "own")
 	s.Apply(t, "mallory", s.Service(t, "api", "own"))
 	s.AwaitEndpoints(t, "api", "own:unapproved")
+	// Kubernetes ignores the slices of an external name. Otherwise it deletes the orphan, unless the Service is gone within a second.
+	framework.Must(t, s.Patch("mallory", "services/api", `{"spec":{"type":"ExternalName","externalName":"example.net"}}`))
 	orphan := metav1.DeleteOptions{PropagationPolicy: new(metav1.DeletePropagationOrphan)}
 	framework.Must(t, s.People["mallory"].Resource("services", s.Namespace).Delete(framework.Context(), "api", orphan))
 	s.AwaitGone(t, "services", "api")
+	s.AwaitEndpoints(t, "api", "own:unapproved")
 
 	ofAPI := metav1.ListOptions{LabelSelector: discoveryv1.LabelServiceName + "=api"}
 	list, err := s.Admin.Resource("endpointslices", s.Namespace).List(framework.Context(), ofAPI)
