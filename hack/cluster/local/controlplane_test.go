@@ -159,6 +159,44 @@ func TestFakeNodesRunPods(t *testing.T) {
 	}
 }
 
+// TestFakeNodesSpareTheSuccessorOfAPod reuses a name as fast as a StatefulSet does.
+func TestFakeNodesSpareTheSuccessorOfAPod(t *testing.T) {
+	c := start(t, Options{FakeNodes: 1})
+	config := configOf(t, c, "dev")
+	config.QPS = -1
+	pods := kubernetes.NewForConfigOrDie(config).CoreV1().Pods("default")
+	manifest := &corev1.Pod{
+		Name: "db-0",
+		Spec: corev1.PodSpec{NodeName: "fake-0", Containers: []corev1.Container{{Name: "db", Image: "db"}}},
+	}
+	for round := range 40 {
+		_, err := pods.Create(t.Context(), manifest, metav1.CreateOptions{})
+		for deadline := time.Now().Add(startTimeout); apierrors.IsAlreadyExists(err) && time.Now().Before(deadline); {
+			_, err = pods.Create(t.Context(), manifest, metav1.CreateOptions{})
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+		err = c.await(t.Context(), "the Pod runs", func(ctx context.Context) error {
+			pod, err := pods.Get(ctx, manifest.Name, metav1.GetOptions{})
+			if apierrors.IsNotFound(err) {
+				t.Fatalf("the node deleted the Pod of round %d", round)
+			}
+			if err == nil && pod.Status.Phase != corev1.PodRunning {
+				return os.ErrNotExist
+			}
+			return err
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+		gracePeriod := int64(round%2) * 30
+		if err := pods.Delete(t.Context(), manifest.Name, *metav1.NewDeleteOptions(gracePeriod)); err != nil {
+			t.Fatal(err)
+		}
+	}
+}
+
 func start(t *testing.T, opts Options) *ControlPlane {
 	t.Helper()
 	if testing.Short() {

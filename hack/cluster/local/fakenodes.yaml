@@ -1,6 +1,6 @@
 # Rules for kwok, which simulates nodes and their Pods. They are based on kwok's own stages
-# pod-fast, node-fast and heartbeat-with-lease (Apache-2.0), with three changes: Pods report an
-# imageID, an annotation keeps a Pod from becoming ready, and nodes have ephemeral storage.
+# pod-fast, node-fast and heartbeat-with-lease (Apache-2.0), with four changes: Pods report an imageID,
+# an annotation keeps a Pod from becoming ready, a Pod is deleted once, and nodes have ephemeral storage.
 apiVersion: kwok.x-k8s.io/v1alpha1
 kind: Stage
 metadata:
@@ -309,7 +309,8 @@ spec:
     kind: Pod
   selector:
     matchExpressions:
-    - key: '.metadata.deletionTimestamp'
+    # The API server removes a Pod without a grace period by itself. kwok deletes by name, so it could hit the Pod's successor.
+    - key: '.metadata.deletionGracePeriodSeconds | select( . > 0 )'
       operator: 'Exists'
     - key: '.metadata.annotations["local.countersign.dev/ignores-sigterm"]'
       operator: 'DoesNotExist'
