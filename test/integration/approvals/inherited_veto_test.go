@@ -13,6 +13,7 @@ import (
 
 // kubectl replace --force, and Argo CD with Force=true, delete a Release and create it again.
 func TestAVetoOutlastsTheRecreationOfItsRelease(t *testing.T) {
+	t.Parallel()
 	for name, lift := range map[string]func(t *testing.T, s *harness.Shop, digest string){
 		"its user approves": func(t *testing.T, s *harness.Shop, digest string) {
 			harness.NewPlugin(t, s).Says(t, "dana", true, harness.Words("approve shop --yes --digest "+digest))

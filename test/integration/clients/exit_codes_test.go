@@ -139,6 +139,7 @@ func TestAWorkloadThatHasNotRunIsNeverCalledTested(t *testing.T) {
 }
 
 func TestARenamedWorkloadKeepsItsScaleInARollback(t *testing.T) {
+	t.Parallel()
 	for name, scale := range map[string]string{"the Release": "release shop", "the new Deployment": "deployment web"} {
 		t.Run(name+" is scaled", func(t *testing.T) {
 			harness.SharedPool.Join(t)

@@ -129,6 +129,7 @@ func TestApprovingWithKubectlAlone(t *testing.T) {
 }
 
 func TestAStoppedTemplateIsNeverRolledOut(t *testing.T) {
+	t.Parallel()
 	for name, stop := range map[string]func(*testing.T, *harness.HelmShop, string){
 		"was rejected": func(t *testing.T, s *harness.HelmShop, digest string) { s.Reject(t, "bob", digest) },
 		"was aborted": func(t *testing.T, s *harness.HelmShop, digest string) {

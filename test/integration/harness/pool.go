@@ -51,6 +51,7 @@ func NewPool(size int, newFixture func() PlaneFixture) Pool {
 
 // Join makes a test parallel, waits until the pool has capacity, and assigns a control plane to the test.
 // Parallel subtests each join the pool, so that it counts them. Their parent must not join: it would keep its place while they wait.
+// It calls t.Parallel instead, or all other tests wait for it.
 func (p Pool) Join(t *testing.T) *ControlPlane {
 	t.Helper()
 	framework.SkipIfShort(t)

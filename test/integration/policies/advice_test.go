@@ -29,6 +29,7 @@ import (
 // TestAdvice follows the rows of package advice under each sample policy. It makes a mistake, does what the message says, and expects
 // that the problem ends. It takes each command from the real message, and fills in only the placeholders.
 func TestAdvice(t *testing.T) {
+	t.Parallel()
 	rows, err := advice.Table()
 	framework.Must(t, err)
 	for _, sample := range []string{"light", "regulated"} {

@@ -59,6 +59,7 @@ func strategiesOfAPI() map[v1alpha2.Strategy]func(*unstructured.Unstructured) {
 }
 
 func TestAServiceReturnsToTheTeamsPodsWithoutAGap(t *testing.T) {
+	t.Parallel()
 	for strategy, listsAPI := range strategiesOfAPI() {
 		t.Run(string(strategy), func(t *testing.T) {
 			harness.SharedPool.Join(t)
@@ -91,6 +92,7 @@ func TestNoReleaseWaitsForTheTeamsPods(t *testing.T) {
 }
 
 func TestARollbackTakesAServiceFromTheTeamsPodsWithoutAGap(t *testing.T) {
+	t.Parallel()
 	for strategy, listsAPI := range strategiesOfAPI() {
 		t.Run(string(strategy), func(t *testing.T) {
 			harness.SharedPool.Join(t)

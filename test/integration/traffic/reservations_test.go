@@ -273,6 +273,7 @@ func TestARollbackTakesBackAServiceThatAnotherReleaseOnlyLists(t *testing.T) {
 }
 
 func TestARemovedServiceReturnsToItsTeam(t *testing.T) {
+	t.Parallel()
 	for name, change := range map[string]struct{ patch, want string }{
 		"another selector": {`{"spec":{"selector":{"app":"own"}}}`, "own:unapproved"},
 		"other ports":      {`{"spec":{"ports":[{"name":"http","port":81,"targetPort":8080}]}}`, ""},
@@ -340,6 +341,7 @@ func awaitExposure(t *testing.T, s *harness.Shop, name, want string) {
 }
 
 func TestFreeingANodePortWaitsForThePromotion(t *testing.T) {
+	t.Parallel()
 	for _, mode := range []string{"--server-side=true", "--server-side=false"} {
 		t.Run("sec/263 "+mode, func(t *testing.T) {
 			harness.SharedPool.Join(t)

@@ -87,6 +87,7 @@ func TestAWritableClaimDelaysTheStart(t *testing.T) {
 }
 
 func TestAnUnsafeWorkloadNeedsAStrategy(t *testing.T) {
+	t.Parallel()
 	for name, c := range map[string]struct {
 		prepare  func(*testing.T, *harness.Shop)
 		template func(*unstructured.Unstructured)

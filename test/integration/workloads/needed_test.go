@@ -13,6 +13,7 @@ import (
 )
 
 func TestAdoptedPodsKeepTheirAccountBeforeAnyApproval(t *testing.T) {
+	t.Parallel()
 	for tool, c := range map[string]struct{ owner, mark string }{
 		"Helm":    {"annotate serviceaccount old meta.helm.sh/release-name=shop", "helm.sh/resource-policy: keep"},
 		"Argo CD": {"annotate serviceaccount old argocd.argoproj.io/tracking-id=shop:/ServiceAccount:shop/old", "sync-options: Prune=false"},

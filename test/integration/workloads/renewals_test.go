@@ -32,6 +32,7 @@ func patchPolicySpec(t *testing.T, s *harness.Shop, spec string) {
 }
 
 func TestARenewedSecretNeedsADecision(t *testing.T) {
+	t.Parallel()
 	rotates := func(c v1alpha2.ConfigSnapshot) bool { return c.Rotates }
 
 	t.Run("each new value gets an approval, even from a trusted controller", func(t *testing.T) {

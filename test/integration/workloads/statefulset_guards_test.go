@@ -106,6 +106,7 @@ func (s databaseShop) releaseOfStatefulSet(name, set string) *v1alpha2.Release {
 }
 
 func TestGuardsOfAStatefulSetThatJoins(t *testing.T) {
+	t.Parallel()
 	open := func(t *testing.T) databaseShop {
 		harness.SharedPool.Join(t)
 		s := openDatabaseShop(t, 1)
