@@ -2,6 +2,7 @@
 version: "2"
 linters:
   enable: [bodyclose, depguard, errorlint, misspell, nolintlint, unconvert, wastedassign]
+  disable: [govet] # hack/verify.sh runs go vet itself
   settings:
     # The layers of ARCHITECTURE.md. A file has to satisfy every rule that matches it.
     depguard:

@@ -43,11 +43,7 @@ workflows() { # without shellcheck and pyflakes, so that the result is the same 
   done
 }
 
-macos() {
-  for module in "${modules[@]}"; do
-    GOOS=darwin GOARCH=arm64 go -C "$module" vet ./...
-  done
-}
+macos() { hack/run verify/typecheck darwin/arm64 "${modules[@]}"; }
 
 api() {
   hack/gen/crd/generate.sh "$aside/crd"
@@ -73,8 +69,9 @@ lint() {
     exit 1
   fi
   git ls-files --cached --others --exclude-standard '*.go' | xargs hack/run verify/style
-  for module in "${modules[@]}"; do # go vet is one of the linters
+  for module in "${modules[@]}"; do
     echo "linting the module in $module"
+    go -C "$module" vet ./...
     go -C "$module" tool -modfile="$PWD/hack/tools/lint/go.mod" golangci-lint run --config="$PWD/.golangci.yml" --allow-serial-runners ./...
   done
 }
@@ -101,7 +98,7 @@ hack/unless-passed.sh celcost test/celcost -- go -C test/celcost vet ./...
 part prose_of_docs hack/tools/{go.mod,prose} '*.md' docs
 part prose_of_go hack/tools/{go.mod,prose} '*.go'
 part workflows '*/go.mod' config/samples/pipelines/github config/samples/directory .github .ci 'test/e2e/*/doc.go'
-part macos hack/cluster go.mod $(git grep -lE '"syscall"|x/sys/unix|^//go:build' '*.go') # only these files depend on the system
+part macos hack/cluster hack/verify/typecheck go.mod $(git grep -lE '"syscall"|x/sys/unix|^//go:build' '*.go') # only these files depend on the system
 part api api config/crd docs/reference/api.md hack/gen/crd hack/gen/reference/api hack/boilerplate.go.txt go.mod hack/go.mod
 part chart hack/gen/chart charts config docs/reference/helm-values.md
 
