@@ -21,7 +21,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        stage: [unit, verify, tools, integration, login, smoke, demo, simulation, differential, slow]
+        stage: [unit, verify, tools, integration, login, demo, smoke, simulation, differential, slow]
     runs-on: ubuntu-latest
     timeout-minutes: 60
     steps:
