@@ -52,8 +52,8 @@ func StartEmptyPlane(t framework.T, options local.Options) *ControlPlane {
 	return plane
 }
 
-// startPolicyPlane starts a control plane with only the CRDs, the roles and the admission policies.
-func startPolicyPlane(t framework.T) *ControlPlane {
+// StartPolicyPlane starts a control plane with only the CRDs, the roles and the admission policies.
+func StartPolicyPlane(t framework.T) *ControlPlane {
 	plane := StartEmptyPlane(t, local.Options{})
 	plane.Server.InstallPolicies(t)
 	plane.AwaitServed(t)

@@ -26,7 +26,7 @@ var (
 	// It is also for tests of warnings that the webhook omits if the API server is busy for half a second.
 	ExclusivePool = NewPool(2, func() PlaneFixture { return framework.Share(StartOperatorPlane) })
 	// PolicyPool gives a test the exclusive use of a control plane without operator, webhook and controllers.
-	PolicyPool = NewPool(1, func() PlaneFixture { return framework.Share(startPolicyPlane) })
+	PolicyPool = NewPool(1, func() PlaneFixture { return framework.Share(StartPolicyPlane) })
 )
 
 var SharedPlane = framework.Share(func(t framework.T) *ControlPlane {

@@ -11,6 +11,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
+	"github.com/countersign/countersign/test/framework"
 	"github.com/countersign/countersign/test/integration/harness"
 )
 
@@ -102,13 +103,15 @@ func TestEveryExpressionHasCases(t *testing.T) {
 	}
 }
 
+// weakenedPool serves one test, which mostly waits until the API server has loaded a policy. In the PolicyPool, all others would wait too.
+var weakenedPool = harness.NewPool(1, func() harness.PlaneFixture { return framework.Share(harness.StartPolicyPlane) })
+
 // TestEveryExpressionIsNeeded removes one expression at a time. A request that it refused must then
 // succeed, which proves that no other expression refuses the same. A few expressions are marked as
 // doubled, and for those the request must still fail.
 func TestEveryExpressionIsNeeded(t *testing.T) {
-	plane := harness.PolicyPool.Join(t)
+	weakenedPool.Join(t)
 	found := expressions(t)
-	defer plane.AwaitPolicies(t)
 	for _, on := range stages {
 		t.Run(on.name, func(t *testing.T) {
 			s := on.set(t)
