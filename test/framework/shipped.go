@@ -25,19 +25,27 @@ type shipped struct {
 	memory    int64 // limit in bytes
 }
 
-// readShipped reads the first Deployment in a file of config/manager.
-func readShipped(file string) (shipped, error) {
+// decodeShipped decodes the first object in a file of config/manager.
+func decodeShipped(file string, into any) error {
 	root, err := build.Root()
 	if err != nil {
-		return shipped{}, err
+		return err
 	}
 	raw, err := os.ReadFile(filepath.Join(root, "config", "manager", file))
 	if err != nil {
-		return shipped{}, err
+		return err
 	}
+	if err := yaml.NewYAMLOrJSONDecoder(bytes.NewReader(raw), 4096).Decode(into); err != nil {
+		return fmt.Errorf("read config/manager/%s: %w", file, err)
+	}
+	return nil
+}
+
+// readShipped reads the first Deployment in a file of config/manager.
+func readShipped(file string) (shipped, error) {
 	var deployment appsv1.Deployment
-	if err := yaml.NewYAMLOrJSONDecoder(bytes.NewReader(raw), 4096).Decode(&deployment); err != nil {
-		return shipped{}, fmt.Errorf("read config/manager/%s: %w", file, err)
+	if err := decodeShipped(file, &deployment); err != nil {
+		return shipped{}, err
 	}
 	if len(deployment.Spec.Template.Spec.Containers) != 1 {
 		return shipped{}, fmt.Errorf("config/manager/%s does not begin with a Deployment of one container", file)

@@ -4,8 +4,6 @@
 package framework
 
 import (
-	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -15,7 +13,6 @@ import (
 	schedulingv1 "k8s.io/api/scheduling/v1"
 	"k8s.io/apimachinery/pkg/util/intstr"
 	"k8s.io/utils/ptr"
-	"sigs.k8s.io/yaml"
 )
 
 func TestPartsRunAsShipped(t *testing.T) {
@@ -38,13 +35,8 @@ func TestPartsRunAsShipped(t *testing.T) {
 
 // TestPartsTakeNoCapacityFromOthers checks the settings that TestFullCluster, in the suite faults, tries on a real node.
 func TestPartsTakeNoCapacityFromOthers(t *testing.T) {
-	read := func(file string, into any) {
-		raw, err := os.ReadFile(filepath.Join(Root(t), "config", "manager", file))
-		Must(t, err)
-		Must(t, yaml.Unmarshal(raw, into))
-	}
 	var class schedulingv1.PriorityClass
-	read("priority.yaml", &class)
+	Must(t, decodeShipped("priority.yaml", &class))
 	const highestValue = 1_000_000_000
 	if policy := ptr.Deref(class.PreemptionPolicy, corev1.PreemptLowerPriority); class.Value != highestValue || policy != corev1.PreemptNever {
 		t.Errorf("the PriorityClass has the value %d and the policy %s", class.Value, policy)
@@ -52,7 +44,7 @@ func TestPartsTakeNoCapacityFromOthers(t *testing.T) {
 
 	for _, file := range []string{"operator.yaml", "webhook.yaml"} {
 		var deployment appsv1.Deployment
-		read(file, &deployment)
+		Must(t, decodeShipped(file, &deployment))
 		if got := deployment.Spec.Template.Spec.PriorityClassName; got != class.Name {
 			t.Errorf("%s: the Pods have the PriorityClass %q", file, got)
 		}
